@@ -181,7 +181,7 @@ class Settings(PageCase):
             page.press("Pause these jobs")
             page.sees("The pause of a is planned")
             page.sees(re.escape(MARKUP))
-            page.press("End the pause of a")
+            page.press("Cancel the pause of a")
             page.sees("ended")
 
     def test_files(self):

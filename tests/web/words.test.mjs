@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {chooseZone, distance, duration, elsewhere, exactly, field, plain, readTime, result, sentence, setAway, trouble, when} from "../../core/web/page/words.js";
+import {after, arePaused, chooseZone, distance, duration, elsewhere, exactly, field, plain, readTime, result, sentence, setAway, trouble, when} from "../../core/web/page/words.js";
 
 const NOW = Date.parse("2026-12-24T10:30:00Z");
 const at = (text) => Date.parse(text);
@@ -44,6 +44,16 @@ test("runs in words", () => {
   assert.equal(trouble(item, NOW), "failed 3 times in a row: exit code 1");
   assert.equal(trouble({kind: "quarantined", quarantined: {nodes: ["n1", "n2"]}}, NOW), "quarantined: it crashed its executor on n1 and n2");
   assert.equal(sentence(run({status: "lost", reason: "quarantined"}), NOW), "a was stopped: the job crashed its executor");
+});
+
+test("parents and pauses in words", () => {
+  assert.equal(after({}), "");
+  assert.equal(after({depends_on: ["a", {job: "b", on: "success"}]}), "after a and b");
+  assert.equal(after({depends_on: ["a", {job: "b", on: "failed"}], depends_match: "any"}), "after a or b has failed");
+  assert.equal(after({depends_on: ["a", "b", "c", "d"]}), "after a, b and 2 more");
+  assert.equal(arePaused({jobs: null, tags: {}}), "All jobs are paused");
+  assert.equal(arePaused({jobs: ["a"]}), "a is paused");
+  assert.equal(arePaused({jobs: ["a", "b"], tags: {team: "x"}}), "a, b (only with team=x) are paused");
 });
 
 test("a run whose node cannot be reached", () => {

@@ -1,8 +1,8 @@
 // Entries of the audit log in words.
 
 const ACTIONS = {
-  "job.enable": "resumed",
-  "job.disable": "paused",
+  "job.enable": "enabled",
+  "job.disable": "disabled",
   "job.rollback": "restored an earlier version of",
   "job.trigger": "started",
   "job.backfill": "began a backfill of",
@@ -10,7 +10,7 @@ const ACTIONS = {
   "execution.cancel": "cancelled a run of",
   "execution.replay": "repeated a run of",
   "pause.create": "paused jobs",
-  "pause.delete": "ended a pause",
+  "pause.delete": "resumed jobs",
   "token.delete": "withdrew the token",
   "notifier.test": "sent a sample to",
   "executor.test": "tried options, without a job, with the executor",

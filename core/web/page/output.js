@@ -8,41 +8,50 @@ const TAIL_BYTES = 1 << 20;
 const PIECE_BYTES = 4 << 20; // the most that the API gives at once
 const AGAIN_MS = 2000; // after a lost connection
 const AWAY_MS = 10000; // after a 503: the node with the output is away
+const NEWLINE = 10;
 
 const address = (run, attempt) => `executions/${run}/output?attempt=${attempt}`;
 
-/** Lines with their numbers, and the text after the last line end. */
+/** The newest lines of an output. Each knows the offset of its first byte, so the first one tells how much is left out. */
 class Lines {
-  constructor() {
+  /** @param {number} offset where reading begins */
+  constructor(offset) {
     this.list = [];
-    this.count = 0;
-    this.rest = "";
+    this.rest = {offset, text: ""}; // after the last line end
+    this.end = offset;
+    this.decoder = new TextDecoder();
   }
 
-  add(text) {
-    const lines = (this.rest + text).split("\n");
-    this.rest = lines.pop() || "";
-    this.list = [...this.list, ...lines.slice(-KEPT_LINES).map((line, i) => ({number: this.count + i, text: plain(line)}))].slice(-KEPT_LINES);
-    this.count += lines.length;
+  /** @param {Uint8Array} bytes */
+  add(bytes) {
+    const texts = (this.rest.text + this.decoder.decode(bytes, {stream: true})).split("\n");
+    const offsets = [this.rest.offset];
+    for (let at = bytes.indexOf(NEWLINE); at >= 0; at = bytes.indexOf(NEWLINE, at + 1)) offsets.push(this.end + at + 1);
+    this.end += bytes.length;
+    this.rest = {offset: offsets.pop(), text: texts.pop()};
+    const kept = offsets.slice(-KEPT_LINES);
+    this.list = [...this.list, ...texts.slice(-KEPT_LINES).map((text, i) => ({offset: kept[i], text: plain(text)}))].slice(-KEPT_LINES);
   }
 
   shown() {
-    return this.rest ? [...this.list, {number: this.count, text: plain(this.rest)}] : this.list;
+    return this.rest.text ? [...this.list, {...this.rest, text: plain(this.rest.text)}] : this.list;
   }
 }
 
-/** Reads from `at` until the attempt has ended. Returns where a further request goes on. */
-async function read(run, attempt, at, signal, onText) {
-  const response = await send("GET", `${address(run, attempt)}&follow=true&offset=${at.offset}`, {signal});
-  onText(""); // an error before this answer is over
+/** Reads from the end of `lines` until the attempt has ended. */
+async function read(run, attempt, lines, signal, onChange) {
+  const response = await send("GET", `${address(run, attempt)}&follow=true&offset=${lines.end}`, {signal});
+  onChange(); // an error before this answer is over
   const reader = response.body.getReader();
   for (;;) {
     const {value, done} = await reader.read();
     if (done) return;
-    at.offset += value.byteLength;
-    onText(at.decoder.decode(value, {stream: true}));
+    lines.add(value);
+    onChange();
   }
 }
+
+const NOTHING = {lines: [], total: 0, isComplete: false, error: null};
 
 /** Repeats the work until it succeeds, or until it is refused for another reason than a node that is away. */
 async function insist(work, signal, onAway) {
@@ -62,35 +71,32 @@ async function insist(work, signal, onAway) {
 /**
  * @param {string} run its id
  * @param {number} attempt 0: there is none yet
- * @returns {{lines: {number: number, text: string}[], left: number, isComplete: boolean, error: any}} `left`: bytes before these lines
+ * @returns {{lines: {offset: number, text: string}[], total: number, isComplete: boolean, error: any}} `total`: the bytes that the cluster has
  */
 export function useOutput(run, attempt) {
-  const [state, setState] = useState({lines: [], left: 0, isComplete: false, error: null});
+  const [state, setState] = useState(NOTHING);
   const hasAccess = useAccess();
   useEffect(() => {
     if (!attempt || !hasAccess) return undefined;
+    setState(NOTHING);
     const stop = new AbortController();
     const {signal} = stop;
-    const lines = new Lines();
-    let left = 0;
+    let lines = null;
     let timer = 0;
-    let at = null;
     const show = (more = {}) => {
       clearTimeout(timer);
       timer = 0;
-      if (!signal.aborted) setState({lines: lines.shown(), left, isComplete: false, error: null, ...more});
+      if (!signal.aborted) setState({...NOTHING, ...(lines && {lines: lines.shown(), total: lines.end}), ...more});
     };
-    const onText = (text) => {
-      lines.add(text);
+    const showSoon = () => {
       if (!timer) timer = setTimeout(show, 100);
     };
     const readAll = async () => {
-      if (!at) {
+      if (!lines) {
         const head = await send("HEAD", address(run, attempt), {signal});
-        left = Math.max(0, Number(head.headers.get("X-Chronos-Output-Total")) - TAIL_BYTES);
-        at = {offset: left, decoder: new TextDecoder()};
+        lines = new Lines(Math.max(0, Number(head.headers.get("X-Chronos-Output-Total")) - TAIL_BYTES));
       }
-      await read(run, attempt, at, signal, onText);
+      await read(run, attempt, lines, signal, showSoon);
     };
     const fail = (error) => show({error});
     insist(readAll, signal, fail).then(() => show({isComplete: true}), fail);

@@ -117,7 +117,34 @@ export const coming = (t, now) => (Math.abs(t - now) < MINUTE && t <= now ? "due
 
 export const count = (n, one, many = `${one}s`) => `${n.toLocaleString("en-GB")} ${n === 1 ? one : many}`;
 
-export const size = (bytes) => (bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : `${(bytes / 1e6).toFixed(1)} MB`);
+export const size = (bytes) => (bytes < 1e3 ? count(bytes, "byte") : bytes < 1e6 ? `${Math.round(bytes / 1e3)} kB` : `${(bytes / 1e6).toFixed(1)} MB`);
+
+/** "a, b, c and 4 more" */
+export const some = (names, most = 5) => names.slice(0, most).join(", ") + (names.length > most ? ` and ${names.length - most} more` : "");
+
+/** Which jobs a pause covers: "a, b", "all jobs with team=backend" */
+export function pausedJobs({jobs = null, tags = null}, most = 5) {
+  const labels = Object.entries(tags || {}).map((tag) => tag.join("=")).join(", ");
+  if (!jobs) return labels ? `all jobs with ${labels}` : "all jobs";
+  return (some(jobs, most) || "deleted jobs") + (labels && ` (only with ${labels})`);
+}
+
+/** "a is paused", "All jobs are paused" */
+export const arePaused = (pause) => `${pause.jobs?.length ? pausedJobs(pause) : capital(pausedJobs(pause))} ${pause.jobs?.length === 1 ? "is" : "are"} paused`;
+
+/** Whether a job has times of its own. */
+export const hasSchedule = (job) => [].concat(job.schedule || []).some((line) => line && line !== "@manually");
+
+/** The jobs that a job depends on, each with the end that it waits for unless that is success. */
+export const parentsOf = (job) =>
+  (job.depends_on || []).map((one) => ({name: one.job || one, end: {failed: " has failed", any: " has ended in any way"}[one.on] || ""}));
+
+/** "after a and b", "after a or b has failed"; empty without parents */
+export function after(job) {
+  const parents = parentsOf(job).map(({name, end}) => name + end);
+  if (parents.length === 0) return "";
+  return `after ${parents.length > 3 ? `${job.depends_match === "any" ? "one of " : ""}${some(parents, 2)}` : parents.join(job.depends_match === "any" ? " or " : " and ")}`;
+}
 
 export function placement(value) {
   if (!value || value === "any") return "any node";
@@ -177,6 +204,7 @@ const ENDS = {
 
 /** Why an attempt or a run ended badly: "exit code 1", "the server answered 503" */
 export function cause(run) {
+  if (run.reason === "no_ping") return "no ping came in time";
   if (run.status_code) return `the server answered ${run.status_code}`;
   const signal = run.exit_code > 128 && run.exit_code < 160 ? `, killed (signal ${run.exit_code - 128})` : "";
   if (run.exit_code) return `exit code ${run.exit_code}${signal}`;

@@ -100,12 +100,20 @@ export const sayStarted = (run) =>
   say(run.status === "skipped" ? `${run.job_name} was not started: ${result(run, now())}.` : `${run.job_name} was started.`, {href: `#/runs/${run.id}`, text: "See the run"});
 
 export const runNow = (name) => act("POST", `jobs/${name}/trigger`, undefined, sayStarted);
-export const pause = (name) =>
+export const disable = (name) =>
   act("POST", `jobs/${name}/disable`, undefined, () =>
-    say(`${name} is paused. It runs at no time until you resume it.`, {text: "Resume", onClick: () => resume(name)}),
+    say(`${name} is disabled. It runs at no time until you enable it.`, {text: "Undo", onClick: () => enable(name)}),
   );
-export const resume = (name) =>
-  act("POST", `jobs/${name}/enable`, undefined, () => say(`${name} runs again as planned.`));
+export const enable = (name) => act("POST", `jobs/${name}/enable`, undefined, () => say(`${name} is enabled.`));
+export const cancel = (run) =>
+  act("POST", `executions/${run.id}/cancel`, undefined, (answer) =>
+    say(answer.status === "cancelled" ? "The run is cancelled." : "The run was asked to end. It is killed if it does not."),
+  );
+
+export const JobLink = ({name}) => h("a", {href: `#/jobs/${name}`}, name);
+
+/** Elements with a text between them. */
+export const joined = (elements, between = ", ") => elements.map((one, i) => h(Fragment, {key: i}, i > 0 && between, one));
 
 /** Asks before something that cannot simply be taken back. The text says what will happen. */
 export function Confirm({title, children, action, otherwise = "Keep it as it is", onConfirm, onClose}) {
@@ -169,14 +177,19 @@ export function download(name, content) {
   setTimeout(() => URL.revokeObjectURL(url), 60000);
 }
 
-/** Copies text. Browsers allow it only over https or on this machine; elsewhere the text is selected for Ctrl+C. */
-export async function copy(element) {
+/**
+ * Copies text. Browsers allow it only over https or on this machine; elsewhere the text is selected for Ctrl+C.
+ * @param {HTMLElement} element
+ * @param {{text?: string, note?: string}} [options] `note` says what the copy lacks
+ */
+export async function copy(element, options = {}) {
+  const {text = element.innerText, note = ""} = options;
   try {
-    await navigator.clipboard.writeText(element.innerText);
-    say("Copied.");
+    await navigator.clipboard.writeText(text);
+    say(`Copied. ${note}`);
   } catch {
     getSelection().selectAllChildren(element);
-    say("The text is selected. Copy it with Ctrl+C.");
+    say(`The text is selected. Copy it with Ctrl+C. ${note}`);
   }
 }
 

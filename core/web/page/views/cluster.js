@@ -4,6 +4,7 @@ import {may, useApi} from "../api.js";
 import {about, count, distance, duration} from "../words.js";
 import {later} from "../parts/later.js";
 import {act, Action, Confirm, Mark, pageOf, say, Title, Waiting} from "../parts/parts.js";
+import {PauseNotices, usePauses} from "../parts/pauses.js";
 
 const Backups = later("Backups");
 
@@ -174,6 +175,7 @@ function Node({node, status, now, isOnly, onRemove}) {
 export function Cluster({now}) {
   const {data: status, error} = useApi("cluster/status", {topics: ["cluster"]});
   const nodes = useApi("cluster/nodes", {topics: ["cluster", "run"]}).data?.nodes;
+  const pauses = usePauses();
   const [asking, setAsking] = useState(null);
   const [draft, setDraft] = useState({id: "", address: ""});
   if (!status || !nodes) return h(Waiting, {what: "the cluster", error});
@@ -204,7 +206,7 @@ export function Cluster({now}) {
       `As ${status.node_id} sees it. ${status.leader_id ? `Term ${status.term}, ${count(status.commit_index, "change")} in the log.` : `No contact with a leader for ${about(status.leader_contact_ms)}.`}`,
     ),
     status.warnings.filter((warning) => !warning.includes("(pause_")).map((warning) => h("p", {key: warning}, warning)),
-    status.pauses.length > 0 && h("p", null, h("a", {href: "#/settings/pauses"}, status.pauses.some((pause) => pause.all_jobs) ? "All jobs are paused" : "Some jobs are paused")),
+    h(PauseNotices, {pauses, now}),
     h(Backups, {node: status.node_id, now}),
     asking === "add" && h(Add, {draft, setDraft, onClose: close}),
     asking === "hand over" && h(HandOver, {nodes, onClose: close}),

@@ -1,7 +1,7 @@
 // The form of a job: what its schedule means while it is typed, and the same job as YAML.
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, useAccess, useApi} from "../api.js";
-import {capital, duration, exactly, field, kind, plain, result, value, zone, zoneName} from "../words.js";
+import {after, capital, duration, exactly, field, hasSchedule, kind, plain, result, value, zone, zoneName} from "../words.js";
 import {Action, Button, copy, explain, Mark, NextTimes, say, useRested, Waiting} from "../parts/parts.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
 import {Choice, errorAt, Field, Options, Parsed} from "../parts/form.js";
@@ -276,16 +276,18 @@ function Yaml({job, written, setJob}) {
 }
 
 function Preview({job, written, setJob, meaning, now}) {
+  const times = after(job) && !hasSchedule(job) ? null : meaning;
   return h("div", {className: "preview"},
     h("section", {"aria-live": "polite"},
       h("h2", null, "When it runs"),
-      meaning?.error && h("p", {className: "quiet"}, "At no time: the schedule or its time zone is not valid."),
-      meaning?.next &&
+      times?.error && h("p", {className: "quiet"}, "At no time: the schedule or its time zone is not valid."),
+      times?.next &&
         h(Fragment, null,
-          h("p", {className: "sentence"}, `${capital(meaning.description)}, ${zoneName(meaning.timezone)}.`),
-          h(NextTimes, {times: meaning.next, timezone: meaning.timezone, now}),
-          meaning.warnings.map((warning) => h("p", {key: warning, className: "quiet"}, `Note: ${warning}.`)),
+          h("p", {className: "sentence"}, `${capital(times.description)}, ${zoneName(times.timezone)}.`),
+          h(NextTimes, {times: times.next, timezone: times.timezone, now}),
+          times.warnings.map((warning) => h("p", {key: warning, className: "quiet"}, `Note: ${warning}.`)),
         ),
+      after(job) && h("p", {className: "sentence"}, hasSchedule(job) ? `Also ${after(job)}. For that alone, make the schedule @manually.` : `${capital(after(job))}.`),
     ),
     h(Yaml, {job, written, setJob}),
   );

@@ -1,17 +1,22 @@
 // One job: how it goes, every time it was due, what it does, and what was changed.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {may, useApi} from "../api.js";
-import {capital, count, duration, editable, exactly, field, kind, placement, readTime, result, trouble, value, when, zoneName} from "../words.js";
+import {after, capital, count, duration, editable, exactly, field, hasSchedule, kind, parentsOf, placement, plain, readTime, result, trouble, value, when, zoneName} from "../words.js";
 import {Durations} from "../parts/charts.js";
 import {Change} from "../parts/table.js";
-import {act, Action, Button, Check, Confirm, Mark, NextTimes, pause, resume, runNow, say, Title, Waiting} from "../parts/parts.js";
+import {act, Action, Button, cancel, Check, Confirm, disable, enable, JobLink, joined, Mark, NextTimes, runNow, say, Title, Waiting} from "../parts/parts.js";
 import {Backfills} from "../parts/backfills.js";
+import {PauseDialog, pauseOf, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
 
 const LIMIT = 100; // runs that the view knows
 const ROWS = 12; // before "Show more"
+const OPEN = 3; // running runs in the head, and as many that wait
+
+/** Runs in a row with the same key become one entry. */
+const foldKey = (run) => (run?.status === "success" ? "success" : run?.status === "skipped" ? result(run, 0) : "");
 
 /**
- * What happened, the newest first: runs, times without a run, and changes of the job. Runs of success in a row become one entry,
+ * What happened, the newest first: runs, times without a run, and changes of the job. Successes and skips in a row become one entry,
  * so what is left is what a person looks for.
  */
 function story(runs, versions, missed) {
@@ -26,10 +31,11 @@ function story(runs, versions, missed) {
   const entries = [];
   for (const one of all) {
     const last = entries.at(-1);
-    if (one.run?.status === "success" && last?.good) last.good.push(one.run);
-    else entries.push(one.run?.status === "success" ? {good: [one.run]} : one);
+    const key = foldKey(one.run);
+    if (key && key === foldKey(last?.alike?.[0])) last.alike.push(one.run);
+    else entries.push(key ? {alike: [one.run]} : one);
   }
-  return entries.flatMap((entry) => (entry.good && entry.good.length < 3 ? entry.good.map((run) => ({run})) : [entry]));
+  return entries.flatMap((entry) => (entry.alike && entry.alike.length < 3 ? entry.alike.map((run) => ({run})) : [entry]));
 }
 
 function RunRow({run, now}) {
@@ -67,11 +73,12 @@ function ChangeRow({change, now}) {
   );
 }
 
-function GoodRow({runs, now, onOpen}) {
+function FoldedRow({runs, now, onOpen}) {
+  const [, what, why] = /^([^:]*)(.*)$/s.exec(result(runs[0], now));
   return h("li", null,
-    h(Mark, {of: "good"}),
+    h(Mark, {of: kind(runs[0])}),
     h("span", {className: "at"}, when(Date.parse(runs[0].scheduled_time), now)),
-    h("span", null, `${runs.length} runs succeeded since ${when(Date.parse(runs.at(-1).scheduled_time), now)}`),
+    h("span", null, `${runs.length} runs ${what} since ${when(Date.parse(runs.at(-1).scheduled_time), now)}${why}`),
     h("button", {type: "button", onClick: onOpen}, "Show each"),
   );
 }
@@ -80,13 +87,13 @@ function Story({job, runs, versions, missed, now}) {
   const [open, setOpen] = useState(new Set());
   const [all, setAll] = useState(false);
   const entries = story(runs, versions, missed);
-  const row = ({run, gap, change, good}) => {
+  const row = ({run, gap, change, alike}) => {
     if (run) return h(RunRow, {key: run.id, run, now});
     if (gap) return h(GapRow, {key: gap.last + gap.reason, job, gap, now});
     if (change) return h(ChangeRow, {key: change.version, change, now});
-    const oldest = good.at(-1).id;
-    if (open.has(oldest)) return good.map((one) => h(RunRow, {key: one.id, run: one, now}));
-    return h(GoodRow, {key: oldest, runs: good, now, onOpen: () => setOpen(new Set([...open, oldest]))});
+    const oldest = alike.at(-1).id;
+    if (open.has(oldest)) return alike.map((one) => h(RunRow, {key: one.id, run: one, now}));
+    return h(FoldedRow, {key: oldest, runs: alike, now, onOpen: () => setOpen(new Set([...open, oldest]))});
   };
   return h("section", null,
     h("div", {className: "title"},
@@ -154,7 +161,8 @@ const OVERLAP = {
 };
 const MISSED = {execute_one: "The latest missed time is run later", execute_all: "All missed times are run later", ignore: "It is left out"};
 
-const names = (list) => list.map((one) => (typeof one === "string" ? one : `${one.job} (${one.on})`)).join(", ");
+const Parents = ({job}) =>
+  joined(parentsOf(job).map(({name, end}) => h(Fragment, null, h(JobLink, {name}), end)), job.depends_match === "any" ? " or " : " and ");
 
 /** What jobs share, by the field that names it: its list in the settings, and what it is for. */
 const SHARED = {
@@ -163,8 +171,7 @@ const SHARED = {
   only: ["calendars", "Only in the times of"],
   notify: ["notifiers", "Notifies"],
 };
-const links = (list, all) =>
-  all.map((one, i) => h(Fragment, {key: one}, i > 0 && ", ", h("a", {href: `#/settings/${list}/${encodeURIComponent(one)}`}, one)));
+const links = (list, all) => joined(all.map((one) => h("a", {href: `#/settings/${list}/${encodeURIComponent(one)}`}, one)));
 
 /** The fields that a person looks for, then all others that differ from nothing. */
 function settings(job) {
@@ -183,7 +190,7 @@ function settings(job) {
     job.concurrency && ["If the previous run is still running", OVERLAP[job.concurrency]],
     job.missed_run_policy && ["If nobody could run it", MISSED[job.missed_run_policy]],
     ["Labels", Object.entries(job.tags).map((tag) => tag.join("=")).join(", ") || "none"],
-    job.depends_on?.length > 0 && ["Runs after", names(job.depends_on)],
+    job.depends_on?.length > 0 && ["Runs after", h(Parents, {job})],
     ...Object.entries(SHARED).map(([name, [list, text]]) => job[name]?.length > 0 && [text, links(list, job[name])]),
     ...["start_at", "end_at", "max_runs", "disable_on_failure", "jitter", "warn_after", "max_silence"].map(
       (name) => job[name] && job[name] !== "0s" && [name.replaceAll("_", " "), String(job[name])],
@@ -229,7 +236,7 @@ function Versions({job, versions, now, asked}) {
     ),
     restored &&
       h(Confirm, {title: `Restore version ${restored.version}?`, action: "Restore it", onConfirm: restore, onClose: () => setRestored(null)},
-        h("p", null, `${job.name} gets all settings that it had ${when(Date.parse(restored.updated_at), now)}, as a new version. Whether it is paused does not change.`),
+        h("p", null, `${job.name} gets all settings that it had ${when(Date.parse(restored.updated_at), now)}, as a new version. Whether it is disabled does not change.`),
       ),
   );
 }
@@ -237,11 +244,12 @@ function Versions({job, versions, now, asked}) {
 function Upcoming({job, now}) {
   const {data} = useApi(`jobs/${job.name}/upcoming?count=5`, {topics: ["job"]});
   const schedule = [].concat(job.schedule || []).join(", ");
+  if (!hasSchedule(job)) return h("section", null, h("h2", null, "Next run"), h("p", {className: "quiet"}, `${capital(after(job) || "only when triggered")}.`));
   return h("section", null,
-    h("h2", null, job.enabled ? "Next five times" : "Next times, once it is resumed"),
-    data?.upcoming.length === 0 && h("p", {className: "quiet"}, "No run is scheduled."),
+    h("h2", null, job.enabled ? "Next five times" : "Next times, once it is enabled"),
+    data?.upcoming.length === 0 && h("p", {className: "quiet"}, after(job) ? `${capital(after(job))}.` : "No run is scheduled."),
     data && h(NextTimes, {times: data.upcoming, timezone: job.timezone, now}),
-    schedule && h("p", {className: "quiet"}, `${schedule} in ${job.timezone}`),
+    h("p", {className: "quiet"}, `${schedule} in ${job.timezone}`),
   );
 }
 
@@ -249,18 +257,19 @@ const DISABLED = {
   ended: "It has had its last time.",
   max_runs: "It has had all its runs.",
   failures: "It was disabled after too many failures.",
-  quarantined: "Nothing starts it until you resume it.",
+  quarantined: "Nothing starts it until you enable it.",
 };
 
-function Lead({job, now}) {
+function Lead({job, pause, now}) {
   const needs = job.attention;
   const schedule = job.schedule_description;
   return h(Fragment, null,
     needs && h(Fragment, null, h(Mark, {of: {failing: "bad", missed: "miss", slow: "slow", quarantined: "bad"}[needs.kind]}), h("strong", null, `${capital(trouble(needs, now))}. `)),
-    !job.enabled && h("strong", null, `${DISABLED[job.disabled_reason] || "It is paused."} `),
+    !job.enabled && h("strong", null, `${DISABLED[job.disabled_reason] || "It is disabled."} `),
+    pause && h("strong", null, `It is paused ${pauseTerms(pause, now)}. `),
     job.held && h("strong", null, `${job.held}. `),
-    job.depends_on?.length > 0 && `Runs after ${names(job.depends_on)}. `,
-    schedule && job.schedule && `Runs ${schedule}${job.schedule === "@manually" ? "" : `, ${zoneName(job.timezone)}`}. `,
+    after(job) && h(Fragment, null, "Runs after ", h(Parents, {job}), ". "),
+    hasSchedule(job) ? schedule && `Runs ${schedule}, ${zoneName(job.timezone)}. ` : !after(job) && "Runs only when triggered. ",
     job.description,
   );
 }
@@ -268,11 +277,28 @@ function Lead({job, now}) {
 /** What the newest bad run wrote last: often the whole answer. */
 function LastError({needs}) {
   if (!needs?.last_error) return null;
-  return h("p", {className: "last"}, needs.last_error, " ", h("a", {href: `#/runs/${needs.execution.id}`}, "See output"));
+  return h("p", {className: "last"}, plain(needs.last_error), " ", h("a", {href: `#/runs/${needs.execution.id}`}, "See output"));
+}
+
+/** Runs that have not ended. They are asked for by themselves, because skipped runs can push them out of the newest ones. */
+function OpenRuns({name, status, now}) {
+  const runs = useApi(`jobs/${name}/executions?status=${status}&limit=${OPEN + 1}`, {topics: ["run"]}).data?.executions || [];
+  return h(Fragment, null,
+    runs.slice(0, OPEN).map((run) =>
+      h("p", {key: run.id, className: "notice going"},
+        h("a", {href: `#/runs/${run.id}`}, h("strong", null, capital(result(run, now)))),
+        `${run.node_id ? `, on ${run.node_id}` : ""}, due ${when(Date.parse(run.scheduled_time), now)}. `,
+        h(Action, {onClick: () => cancel(run)}, "Cancel"),
+      ),
+    ),
+    runs.length > OPEN && h("p", {className: "further"}, h("a", {href: `#/runs?job=${name}&status=${status}`}, `All runs that ${status === "running" ? "are running" : "wait"}`)),
+  );
 }
 
 function Head({job, now}) {
   const {name} = job;
+  const pause = pauseOf(job, usePauses());
+  const [isPausing, setPausing] = useState(false);
   const [isLeaving, setLeaving] = useState(false);
   const [isEnding, setEnding] = useState(false);
   const remove = () =>
@@ -282,12 +308,14 @@ function Head({job, now}) {
     });
   const actions = h(Fragment, null,
     !job.quarantined && h(Action, {primary: true, onClick: () => runNow(name)}, "Run now"),
-    job.enabled ? h(Action, {onClick: () => pause(name)}, "Pause") : h(Action, {onClick: () => resume(name)}, "Resume"),
+    pause ? h(Resume, {pause, name}) : job.enabled && h(Action, {onClick: () => setPausing(true)}, "Pause"),
+    job.enabled ? h(Action, {onClick: () => disable(name)}, "Disable") : h(Action, {onClick: () => enable(name)}, "Enable"),
     h(Action, {needs: "editor", onClick: () => (location.hash = `#/jobs/${name}/edit`)}, "Edit"),
     h(Action, {needs: "editor", onClick: () => setLeaving(true)}, "Delete"),
   );
   return h(Fragment, null,
-    h(Title, {actions, lead: h(Lead, {job, now}), below: h(LastError, {needs: job.attention})}, name),
+    h(Title, {actions, lead: h(Lead, {job, pause, now}), below: h(LastError, {needs: job.attention})}, name),
+    isPausing && h(PauseDialog, {which: {jobs: [name]}, onClose: () => setPausing(false)}),
     isLeaving &&
       h(Confirm, {title: `Delete ${name}?`, action: `Delete ${name}`, onConfirm: remove, onClose: () => setLeaving(false)},
         h("ul", null,
@@ -310,6 +338,7 @@ export function Job({name, query, now}) {
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
     h(Head, {job, now}),
+    ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, now})),
     h(Backfills, {name, now}),
     runs.length > 2 && h(Durations, {runs, typical: job.typical_ms}),
     h("div", {className: "sides"},

@@ -1,9 +1,10 @@
 // Is anything wrong, what, and what can I do about it?
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {isLost, may, useApi, useServer} from "../api.js";
-import {about, capital, clock, coming, count, day, isAway, kind, placement, result, trouble, when} from "../words.js";
+import {about, capital, clock, coming, count, day, isAway, kind, placement, plain, result, trouble, when} from "../words.js";
 import {Timeline} from "../parts/charts.js";
-import {act, Action, Button, Mark, pause, resume, runNow, say, Waiting} from "../parts/parts.js";
+import {Action, Button, disable, enable, Mark, runNow, Waiting} from "../parts/parts.js";
+import {isForAll, PauseNotices, usePauses} from "../parts/pauses.js";
 import {reserve} from "./cluster.js";
 import {FirstStart} from "./first.js";
 
@@ -16,8 +17,8 @@ const down = (nodes) => `${nodes.length === 1 ? nodes[0].id : `${nodes.length} n
 
 function headline(n, gone, pauses, counts) {
   if (n === 0 && gone.length > 0) return down(gone);
-  if (n === 0 && pauses.length > 0) return pauses.some((one) => one.all_jobs) ? "All jobs are paused" : "No job needs attention";
-  if (n === 0) return counts.enabled > 0 ? "Everything runs as planned" : "All jobs are paused";
+  if (n === 0 && pauses.length > 0) return pauses.some(isForAll) ? "All jobs are paused" : "No job needs attention";
+  if (n === 0) return counts.enabled > 0 ? "Everything runs as planned" : "All jobs are disabled";
   return n === 1 ? "1 job needs attention" : `${n.toLocaleString("en-GB")} jobs need attention`;
 }
 
@@ -33,15 +34,15 @@ function summary(items, total, counts, gone, pauses) {
     .map(([n, one, many]) => `${n} ${n === 1 ? one : many}`);
   const stopped = items.filter((item) => item.kind === "quarantined").length;
   const rest = Math.max(0, counts.enabled + stopped - total);
-  const paused = counts.jobs - counts.enabled - stopped;
+  const disabled = counts.jobs - counts.enabled - stopped;
   const others = rest === 0 || pauses.length > 0 ? "" : items.length ? (rest === 1 ? " The other one runs as planned." : ` The other ${rest} run as planned.`) : `${count(rest, "job")} ${rest === 1 ? "runs" : "run"} on schedule.`;
   return h(Fragment, null,
     items.length > 0 && total === items.length && `${kinds.join(", ")}.`,
     items.length > 0 && gone.length > 0 && ` ${down(gone)}.`,
     others,
-    paused > 0 && " ",
-    paused > 0 && h("a", {href: "#/jobs?state=paused"}, `${paused} ${paused === 1 ? "is" : "are"} paused`),
-    paused > 0 && ".",
+    disabled > 0 && " ",
+    disabled > 0 && h("a", {href: "#/jobs?state=paused"}, `${disabled} ${disabled === 1 ? "is" : "are"} disabled`),
+    disabled > 0 && ".",
   );
 }
 
@@ -61,9 +62,9 @@ function Trouble({item, now}) {
         trouble(item, now),
         item.running_again && item.kind !== "slow" && h(Fragment, null, ". ", h("a", {href: `#/runs/${item.running_again}`}, "It runs again now")),
       ),
-      item.last_error && h("p", {className: "last"}, item.last_error),
+      item.last_error && h("p", {className: "last"}, plain(item.last_error)),
       item.kind === "missed" && h(Missed, {item, now}),
-      item.kind === "quarantined" && h("p", {className: "more"}, `${capital(item.quarantined.detail)}. Nothing starts the job until you resume it.`),
+      item.kind === "quarantined" && h("p", {className: "more"}, `${capital(item.quarantined.detail)}. Nothing starts the job until you enable it.`),
       change &&
         h("p", {className: "more"},
           `First failed ${when(since, now)}, ${about(since - Date.parse(change.updated_at))} after ${change.updated_by || "somebody"} changed it. `,
@@ -76,8 +77,8 @@ function Trouble({item, now}) {
       !["slow", "quarantined"].includes(item.kind) && h(Action, {onClick: () => runNow(name), "aria-label": `Run now: ${name}`}, "Run now"),
       run?.started_at && h("a", {className: "button", href: `#/runs/${run.id}`, "aria-label": `See output of ${name}`}, "See output"),
       item.kind === "quarantined"
-        ? h(Action, {onClick: () => resume(name), "aria-label": `Resume ${name}`}, "Resume")
-        : h(Action, {onClick: () => pause(name), "aria-label": `Pause ${name}`}, "Pause"),
+        ? h(Action, {onClick: () => enable(name), "aria-label": `Enable ${name}`}, "Enable")
+        : h(Action, {onClick: () => disable(name), "aria-label": `Disable ${name}`}, "Disable"),
     ),
   );
 }
@@ -179,20 +180,10 @@ function Next({now}) {
   );
 }
 
-/** Pauses of the cluster: a calm page must not hide that nothing runs. */
-function Pauses({pauses, now}) {
-  return pauses.map(({id, all_jobs: isAll, until}) =>
-    h("p", {key: id, className: "notice"},
-      h("strong", null, isAll ? "All jobs are paused" : "Some jobs are paused"),
-      until ? ` until ${when(Date.parse(until), now)}. ` : " without an end. ",
-      h(Action, {onClick: () => act("DELETE", `pauses/${id}`, undefined, () => say("The pause has ended."))}, "End the pause"),
-    ),
-  );
-}
-
 export function Overview({now}) {
   const {data, error} = useApi("attention");
-  const {pauses = [], nodes = []} = useApi("cluster/status", {topics: ["cluster"]}).data || {};
+  const {nodes = []} = useApi("cluster/status", {topics: ["cluster"]}).data || {};
+  const pauses = usePauses();
   const [chosen, setChosen] = useState(null);
   const {node} = useServer();
   const {attention: items = [], counts = {}} = data || {};
@@ -214,7 +205,7 @@ export function Overview({now}) {
           )
         : summary(items, total, counts, gone, pauses),
     ),
-    h(Pauses, {pauses, now}),
+    h(PauseNotices, {pauses, now}),
     h(Timeline, {now, chosen: chosen?.start, onChoose: (start, step) => setChosen(start && {start, step})}),
     chosen && h(Within, {key: chosen.start, ...chosen, now}),
     items.length + gone.length > 0 && h(Troubles, {items, total, gone, nodes, now}),

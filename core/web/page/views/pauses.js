@@ -1,14 +1,15 @@
 // Pauses: times in which the schedules of jobs rest, such as a maintenance.
 import {Fragment, h, useState} from "../h.js";
 import {call, useApi} from "../api.js";
-import {readTime, when, zoneName} from "../words.js";
-import {labelLines, readLabels, refusal} from "../document.js";
+import {pausedJobs, readTime, when, zoneName} from "../words.js";
+import {readLabels, refusal} from "../document.js";
 import {errorAt, Field, Lines} from "../parts/form.js";
 import {Back, List, LISTED} from "../parts/lists.js";
-import {act, Action, explain, say} from "../parts/parts.js";
+import {Action, explain, say} from "../parts/parts.js";
+import {resume} from "../parts/pauses.js";
 
-const which = ({jobs, tags}) => [...(jobs || []), ...labelLines(tags)].join(", ") || "all jobs";
-const end = (pause) => act("DELETE", `pauses/${pause.id}`, undefined, () => say("The pause has ended."));
+const which = (pause) => pausedJobs(pause, Infinity);
+const ENDS = {active: ["Resume", "Resume"], planned: ["Cancel", "Cancel the pause of"]}; // text and label of the button
 
 export const Pauses = ({now}) =>
   h(List, {
@@ -24,9 +25,9 @@ export const Pauses = ({now}) =>
       cells: [
         h(Fragment, null, which(pause), pause.state !== "active" && h("span", {className: "quiet"}, pause.state)),
         `${when(Date.parse(pause.from), now)}${pause.updated_by ? `, by ${pause.updated_by}` : ""}`,
-        pause.until ? when(Date.parse(pause.until), now) : "somebody ends it",
+        pause.until ? when(Date.parse(pause.until), now) : "somebody resumes",
         pause.reason || "",
-        pause.state !== "ended" && h(Action, {onClick: () => end(pause), "aria-label": `End the pause of ${which(pause)}`}, "End the pause"),
+        ENDS[pause.state] && h(Action, {onClick: () => resume(pause), "aria-label": `${ENDS[pause.state][1]} ${which(pause)}`}, ENDS[pause.state][0]),
       ],
     }),
   });
@@ -65,7 +66,7 @@ export function NewPause({now}) {
       h(Lines, {label: "Only these jobs, one a line", value: draft.jobs, error: errorAt(problem, "jobs"), onChange: set("jobs")}),
       h(Lines, {label: "Only jobs with these labels, one a line", placeholder: "team=backend", value: draft.labels, error: errorAt(problem, "tags"), onChange: set("labels")}),
       h(Field, {label: `From, ${zoneName()}`, placeholder: "now", value: draft.from, error: errorAt(problem, "from"), onChange: typed("from")}),
-      h(Field, {label: `Until, ${zoneName()}`, placeholder: "somebody ends it", value: draft.until, error: errorAt(problem, "until"), onChange: typed("until")}),
+      h(Field, {label: `Until, ${zoneName()}`, placeholder: "somebody resumes", value: draft.until, error: errorAt(problem, "until"), onChange: typed("until")}),
       h(Field, {label: "Reason", value: draft.reason, error: errorAt(problem, "reason"), onChange: typed("reason")}),
       problem && h("p", {className: "field problem", role: "alert"}, `Nothing is paused. ${explain(problem)}`),
       h("div", {className: "actions"}, h(Action, {primary: true, type: "submit"}, isForAll ? "Pause all jobs" : "Pause these jobs"), h("a", {className: "button", href: "#/settings/pauses"}, "Leave without a pause")),

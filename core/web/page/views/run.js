@@ -2,8 +2,8 @@
 import {Fragment, h, memo, useEffect, useRef, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {wholeOutput, useOutput} from "../output.js";
-import {about, clockSeconds, distance, duration, isAway, kind, owner, result, sentence, size, when} from "../words.js";
-import {act, Action, Button, Confirm, copy, download, Mark, pause, runNow, say, sayStarted, Title, Waiting} from "../parts/parts.js";
+import {about, clockSeconds, count, distance, duration, isAway, kind, owner, plain, result, sentence, size, when} from "../words.js";
+import {act, Action, Button, cancel, Confirm, copy, disable, download, Mark, runNow, say, sayStarted, Title, Waiting} from "../parts/parts.js";
 import {yaml} from "../yaml.js";
 
 const TRIGGERS = {manual: "Started by hand", backfill: "Backfill for", replay: "Repeated for", dependency: "Started by another job"};
@@ -36,15 +36,26 @@ function Attempts({run, now}) {
   );
 }
 
-const Line = memo(({text}) => h("div", null, text || "\u200b"));
+const Line = memo(({text}) => h("div", null, text || h("br")));
 
 /** What stands where the lines would be, if there are none. */
-function nothing(run, isComplete) {
+function nothing(run, isComplete, isNewest) {
   if (!run.attempts.length) return run.status === "pending" ? "It has not started yet." : "It never started, so there is no output.";
-  return isComplete ? "It wrote nothing." : "Nothing written yet.";
+  if (!isComplete) return "Nothing written yet.";
+  if (!isNewest) return "It wrote nothing, or retention has deleted its output.";
+  return run.output_bytes > 0 ? "" : "It wrote nothing.";
 }
 
-function OutputHead({run, attempt, setAttempt, box}) {
+/** What the box lacks of the output, and where that is. `written`: the bytes of the attempt, if the run knows them. */
+function lacking({lines, total, isComplete}, written) {
+  const before = lines[0]?.offset;
+  return [
+    before > 0 && `Only the last ${lines.length === 1 ? "line is" : `${count(lines.length, "line")} are`} here. The download also has the ${size(before)} before.`,
+    isComplete && written > total && `The run wrote ${size(written)}. Chronos has ${total > 0 ? `only ${size(total)} of it: the beginning and the end` : "none of it"}.`,
+  ].filter(Boolean).join(" ");
+}
+
+function OutputHead({run, attempt, setAttempt, onCopy}) {
   const save = () =>
     wholeOutput(run.id, attempt).then(
       (content) => download(`${run.job_name}-${run.id}.log`, content),
@@ -58,7 +69,7 @@ function OutputHead({run, attempt, setAttempt, box}) {
           h("select", {"aria-label": "Attempt", value: attempt, onChange: (event) => setAttempt(Number(event.target.value))},
             run.attempts.map((one) => h("option", {key: one.attempt, value: one.attempt}, `Attempt ${one.attempt}`)),
           ),
-        h(Button, {onClick: () => copy(box.current)}, "Copy"),
+        h(Button, {onClick: onCopy}, "Copy"),
         h(Button, {onClick: save}, "Download"),
       ),
   );
@@ -68,7 +79,11 @@ function Output({run}) {
   const newest = run.attempts.at(-1)?.attempt || 0;
   const [chosen, setChosen] = useState(0);
   const attempt = chosen || newest;
-  const {lines, left, isComplete, error} = useOutput(run.id, attempt);
+  const output = useOutput(run.id, attempt);
+  const {lines, isComplete, error} = output;
+  const spare = error && !lines.length && attempt === newest && run.output; // each node has it
+  const note = spare ? (run.output_truncated ? `These are the beginning and the end of ${size(run.output_bytes)}.` : "") : lacking(output, attempt === newest ? run.output_bytes : 0);
+  const onCopy = () => copy(box.current, {text: spare || lines.map((line) => line.text).join("\n"), note});
   const [isFollowing, setFollowing] = useState(true);
   const box = useRef(null);
   const last = lines.at(-1);
@@ -78,18 +93,18 @@ function Output({run}) {
   const scroll = ({target}) => setFollowing(target.scrollHeight - target.scrollTop - target.clientHeight < 30);
   const isLive = attempt > 0 && !isComplete && !error;
   return h("section", null,
-    h(OutputHead, {run, attempt, setAttempt: setChosen, box}),
-    error && h("p", {className: "problem", role: "alert"}, error.status === 503 ? `The node with the output cannot be reached. The page tries again every 10 s.${run.output ? " Below are the beginning and the end." : ""}` : `Could not load the output: ${error.message}`),
-    left > 0 && h("p", {className: "quiet"}, `The first ${size(left)} are left out here. The download has them.`),
+    h(OutputHead, {run, attempt, setAttempt: setChosen, onCopy}),
+    error && h("p", {className: "problem", role: "alert"}, error.status === 503 ? "The node with the output cannot be reached. The page tries again every 10 s." : `Could not load the output: ${error.message}`),
+    note && h("p", {className: "lacking"}, note),
     h("div", {className: "output", ref: box, tabIndex: 0, role: "log", "aria-live": "off", "aria-label": "Output", onScroll: scroll},
-      lines.map((line) => h(Line, {key: line.number, text: line.text})),
-      error && !lines.length && run.output && h("div", null, run.output),
-      !error && !lines.length && (isComplete || isLive || !attempt) && h("p", {className: "quiet"}, nothing(run, isComplete)),
+      lines.map((line) => h(Line, {key: line.offset, text: line.text})),
+      spare && h("div", null, spare.split("\n").map(plain).join("\n")),
+      !error && !lines.length && (isComplete || isLive || !attempt) && h("p", {className: "quiet"}, nothing(run, isComplete, attempt === newest)),
     ),
     isLive &&
       h("p", {className: "quiet follow"},
         isFollowing
-          ? "New lines appear here as they are written."
+          ? "New lines appear here as they are written. Of a very long output, only the beginning appears until the run has ended."
           : h(Fragment, null, "You scrolled up, so the view stays where it is. ", h("button", {type: "button", onClick: () => setFollowing(true)}, "Follow again")),
       ),
   );
@@ -102,7 +117,7 @@ function facts(run, good, now) {
   const end = run.completed_at ? Date.parse(run.completed_at) : now;
   return [
     [TRIGGERS[run.trigger] || "Due", `${when(due, now)}${isOver ? `, ${distance(due, now)}` : ""}`],
-    run.trigger !== "replay" && run.trigger !== "backfill" && (started || !isOver) && ["Waited", duration(Math.max(0, (started || now) - due))],
+    !["replay", "backfill", "dependency"].includes(run.trigger) && (started || !isOver) && ["Waited", duration(Math.max(0, (started || now) - due))],
     started && (isAway(run) ? ["Started", distance(started, now)] : [isOver ? "Took" : "Running for", duration(Math.max(0, end - started))]),
     run.next_attempt_at && ["Next attempt", distance(Date.parse(run.next_attempt_at), now)],
     run.typical_ms && ["Usually", about(run.typical_ms)],
@@ -125,14 +140,10 @@ function Repeat({run, plan, now, onClose}) {
 function Actions({run, now}) {
   const [plan, setPlan] = useState(null);
   const isLive = run.status === "running" || run.status === "pending";
-  const cancel = () =>
-    act("POST", `executions/${run.id}/cancel`, undefined, (answer) =>
-      say(answer.status === "cancelled" ? "The run is cancelled." : "The run was asked to end. It is killed if it does not."),
-    );
   return h(Fragment, null,
-    isLive ? h(Action, {onClick: cancel}, "Cancel") : h(Action, {primary: true, onClick: () => runNow(run.job_name)}, "Run again"),
+    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : h(Action, {primary: true, onClick: () => runNow(run.job_name)}, "Run again"),
     !isLive && run.attempts.length > 0 && h(Action, {onClick: () => act("POST", `executions/${run.id}/replay?dry_run=true`, undefined, setPlan)}, "Repeat as it was"),
-    h(Action, {onClick: () => pause(run.job_name)}, "Pause the job"),
+    h(Action, {onClick: () => disable(run.job_name)}, "Disable the job"),
     plan && h(Repeat, {run, plan, now, onClose: () => setPlan(null)}),
   );
 }

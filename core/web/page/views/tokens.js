@@ -9,7 +9,7 @@ import {act, Action, Button, Confirm, copy, explain, say} from "../parts/parts.j
 
 const ROLES = [
   ["viewer", "Viewer: sees jobs, runs and their output"],
-  ["operator", "Operator: also starts, pauses and cancels"],
+  ["operator", "Operator: also starts, pauses, disables and cancels"],
   ["editor", "Editor: also writes jobs, and so runs commands on the nodes"],
   ["administrator", "Administrator: also tokens, nodes and backups, with all secrets"],
 ];

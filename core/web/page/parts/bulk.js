@@ -1,0 +1,68 @@
+// What can be done to the chosen jobs of the list.
+import {h, useState} from "../h.js";
+import {call, together} from "../api.js";
+import {count, some} from "../words.js";
+import {Action, Button, Confirm, explain, say} from "./parts.js";
+import {PauseDialog} from "./pauses.js";
+
+const namesOf = (jobs) => jobs.map((job) => job.name);
+
+/** Does the same to many jobs, and says how many took it and which did not. */
+async function toAll(jobs, method, path, done, link) {
+  const answers = await together(() => Promise.allSettled(jobs.map((job) => call(method, `jobs/${job.id}${path}`))));
+  const refused = answers.flatMap((answer, i) => (answer.status === "rejected" ? [{name: jobs[i].name, why: explain(answer.reason)}] : []));
+  if (refused.length === 0) return say(`${count(jobs.length, "job")} ${jobs.length === 1 ? "is" : "are"} ${done}.`, link);
+  const good = jobs.length - refused.length;
+  return say(`${good} of ${count(jobs.length, "job")} ${good === 1 ? "is" : "are"} ${done}. Not ${some(namesOf(refused))}. ${refused[0].name}: ${refused[0].why}`);
+}
+
+const enableAll = (jobs) => toAll(jobs, "POST", "/enable", "enabled");
+const disableAll = (jobs) => toAll(jobs, "POST", "/disable", "disabled", {text: "Undo", onClick: () => enableAll(jobs.filter((job) => job.enabled))});
+const startAll = (jobs) => toAll(jobs, "POST", "/trigger", "started");
+const deleteAll = (jobs) => toAll(jobs, "DELETE", "", "deleted");
+
+const Names = ({jobs}) => h("p", {className: "code", tabIndex: 0}, namesOf(jobs).join(", "));
+
+function Dialog({action, jobs, onDone, onClose}) {
+  const many = count(jobs.length, "job");
+  const confirmed = (work) => () => {
+    onDone();
+    work(jobs);
+  };
+  if (action === "pause") return h(PauseDialog, {which: {jobs: namesOf(jobs)}, onBegin: onDone, onClose});
+  if (action === "start")
+    return h(Confirm, {title: `Start ${many} now?`, action: `Start ${many}`, otherwise: "Not now", onConfirm: confirmed(startAll), onClose},
+      h(Names, {jobs}),
+      h("p", null, "They begin at the same time, also if they are disabled or paused."),
+    );
+  return h(Confirm, {title: `Delete ${many}?`, action: `Delete ${many}`, onConfirm: confirmed(deleteAll), onClose},
+    h(Names, {jobs}),
+    h("ul", null,
+      h("li", null, "Runs under way go on to the end. Runs that wait are cancelled."),
+      h("li", null, "Jobs and their versions cannot be brought back. Past runs stay in the history for a while."),
+    ),
+  );
+}
+
+/** `jobs`: the chosen ones that the list shows; `hidden`: how many others were chosen. `more`: what to say about rows that are not loaded. */
+export function Bulk({jobs, hidden, more, onClear}) {
+  const [asked, setAsked] = useState(null); // with its own jobs: the list can change below a dialog
+  const ask = (action) => () => setAsked({action, jobs});
+  const run = (work) => () => {
+    onClear();
+    work(jobs);
+  };
+  const disabled = jobs.length === 0;
+  return h("div", {className: "bulk", role: "group", "aria-label": "Chosen jobs"},
+    h("strong", null, `${jobs.length} chosen`),
+    h(Action, {disabled, onClick: jobs.length === 1 ? run(startAll) : ask("start")}, "Run now"),
+    h(Action, {disabled, onClick: ask("pause")}, "Pause"),
+    h(Action, {disabled, onClick: run(disableAll)}, "Disable"),
+    h(Action, {disabled, onClick: run(enableAll)}, "Enable"),
+    h(Action, {disabled, needs: "editor", onClick: ask("delete")}, "Delete"),
+    h(Button, {onClick: onClear}, "Choose none"),
+    hidden > 0 && h("p", {className: "quiet"}, `${count(hidden, "job")} that you chose ${hidden === 1 ? "is" : "are"} not in this list, and ${hidden === 1 ? "is" : "are"} left out.`),
+    more && h("p", {className: "quiet"}, more),
+    asked && h(Dialog, {...asked, onDone: onClear, onClose: () => setAsked(null)}),
+  );
+}

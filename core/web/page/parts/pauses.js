@@ -1,0 +1,76 @@
+// Pauses: which are in force, how one begins, and how its jobs resume. A disabled job is something else: see parts.js.
+import {Fragment, h, useState} from "../h.js";
+import {useApi} from "../api.js";
+import {now as clockNow} from "../clock.js";
+import {arePaused, pausedJobs, when} from "../words.js";
+import {act, Action, Confirm, say} from "./parts.js";
+
+const HOUR = 3600000;
+const LENGTHS = [
+  [HOUR / 2, "30 min"],
+  [HOUR, "1 h"],
+  [2 * HOUR, "2 h"],
+  [8 * HOUR, "8 h"],
+  [0, "until somebody resumes"],
+];
+
+/** @returns {any[]} the pauses in force */
+export const usePauses = () => (useApi("pauses?limit=1000", {topics: ["cluster", "job"]}).data?.pauses || []).filter((pause) => pause.state === "active");
+
+export const isForAll = ({jobs, tags}) => !jobs && Object.keys(tags || {}).length === 0;
+
+export const resume = (pause) => act("DELETE", `pauses/${pause.id}`, undefined, () => say(`The pause of ${pausedJobs(pause)} has ended.`));
+
+/** "until today 18:00: database upgrade" */
+export const pauseTerms = ({until, reason}, now) => `${until ? `until ${when(Date.parse(until), now)}` : "without an end"}${reason ? `: ${reason}` : ""}`;
+
+/** A calm page must not hide that nothing runs. */
+export const PauseNotices = ({pauses, now}) =>
+  pauses.map((pause) =>
+    h("p", {key: pause.id, className: "notice"},
+      h("strong", null, arePaused(pause)),
+      ` ${pauseTerms(pause, now)}. `,
+      h(Action, {everywhere: isForAll(pause), onClick: () => resume(pause), "aria-label": `Resume ${pausedJobs(pause)}`}, "Resume"),
+    ),
+  );
+
+/** The button of one job. A pause ends only as a whole, so it asks first if other jobs resume, too. */
+export function Resume({pause, name}) {
+  const [isAsking, setAsking] = useState(false);
+  const isAlone = pause.jobs?.length === 1;
+  return h(Fragment, null,
+    h(Action, {everywhere: isForAll(pause), onClick: () => (isAlone ? resume(pause) : setAsking(true))}, "Resume"),
+    isAsking &&
+      h(Confirm, {title: `Resume ${pausedJobs(pause)}?`, action: "Resume them", otherwise: "Keep the pause", onConfirm: () => resume(pause), onClose: () => setAsking(false)},
+        h("p", null, `${name} shares its pause with other jobs. The pause ends for all of them.`),
+      ),
+  );
+}
+
+/** Begins a pause. `which` has `jobs` or `tags`; without them it is for all jobs. */
+export function PauseDialog({which, onBegin = () => {}, onClose}) {
+  const [ms, setMs] = useState(LENGTHS[0][0]);
+  const [reason, setReason] = useState("");
+  const begin = () => {
+    const until = ms ? new Date(clockNow() + Number(ms)).toISOString() : undefined;
+    onBegin();
+    act("POST", "pauses", {...which, until, reason}, (pause) => say(`${arePaused(pause)} ${pauseTerms(pause, clockNow())}.`, {text: "Undo", onClick: () => resume(pause)}));
+  };
+  return h(Confirm, {title: `Pause ${pausedJobs(which)}?`, action: which.jobs?.length === 1 ? "Pause it" : "Pause them", otherwise: "Not now", onConfirm: begin, onClose},
+    h("p", null, "During a pause, schedules start no run, and the times that pass are not run later. Runs under way finish. You can still start jobs by hand."),
+    h("fieldset", {className: "field options"},
+      h("legend", null, "For how long"),
+      LENGTHS.map(([value, text]) =>
+        h("label", {key: text}, h("input", {type: "radio", name: "long", checked: ms === value, onChange: () => setMs(value)}), text),
+      ),
+    ),
+    h("div", {className: "field"},
+      h("label", {htmlFor: "reason"}, "Reason"),
+      h("input", {id: "reason", autoComplete: "off", value: reason, onChange: (event) => setReason(event.target.value)}),
+    ),
+  );
+}
+
+/** The pause that covers a job. */
+export const pauseOf = (job, pauses) =>
+  pauses.find(({jobs, tags}) => (!jobs || jobs.includes(job.name)) && Object.entries(tags || {}).every(([key, tag]) => job.tags[key] === tag));
