@@ -11,7 +11,7 @@ enum {
     /* Slack: characters of a header and of a section's text, and blocks of a message. */
     SLACK_HEADER_MAX = 150,
     SLACK_SECTION_MAX = 3000,
-    SLACK_SECTIONS_MAX = 48,
+    SLACK_SECTIONS_MAX = 47, /* of 50: the others are the header, the notice of a cut, and the link */
     TEAMS_BYTES_MAX = 20000, /* Teams refuses 28 KB, and may write the card longer than we do */
 };
 
@@ -30,9 +30,25 @@ bool form_read(const char *name, enum form *ret)
 
 /* ---- JSON ---- */
 
+static bool needs_escape(char c)
+{
+    return (unsigned char)c < 0x20 || c == '"' || c == '\\';
+}
+
+/* The bytes that put_text writes. */
+static size_t escaped_size(const char *text, size_t size)
+{
+    size_t sum = 0;
+
+    for (size_t i = 0; i < size; i++) {
+        sum += needs_escape(text[i]) ? strlen("\\u0000") : 1;
+    }
+    return sum;
+}
+
 static void put_char(FILE *out, char c)
 {
-    if ((unsigned char)c < 0x20 || c == '"' || c == '\\') {
+    if (needs_escape(c)) {
         (void)fprintf(out, "\\u%04x", (unsigned)(unsigned char)c);
     } else {
         (void)fputc(c, out);
@@ -73,7 +89,58 @@ static size_t cut(const char *text, size_t max)
     return size;
 }
 
+/* ---- Events ---- */
+
+/* The items of one event: they begin with the key "event". */
+struct event {
+    const struct chronos_kv *items;
+    uint64_t count;
+};
+
+static const char *key_of(const struct chronos_kv *item)
+{
+    return (const char *)item->key.data;
+}
+
+static const char *value_of(const struct event *event, const char *key)
+{
+    for (uint64_t i = 0; i < event->count; i++) {
+        if (strcmp(key_of(&event->items[i]), key) == 0) {
+            return (const char *)event->items[i].value.data;
+        }
+    }
+    return "";
+}
+
+/* The event at or after `*at`, which then is behind it. False: there is none. */
+static bool next_event(const struct chronos_run *run, uint64_t *at, struct event *ret)
+{
+    uint64_t begin = *at, end;
+
+    while (begin < run->n_context && strcmp(key_of(&run->context[begin]), "event") != 0) {
+        begin++;
+    }
+    for (end = begin + 1; end < run->n_context && strcmp(key_of(&run->context[end]), "event") != 0; end++) {
+    }
+    *at = end;
+    *ret = (struct event){.items = run->context + begin, .count = end - begin};
+    return begin < run->n_context;
+}
+
+/* The most serious event that has a link to its run. False: there is none. */
+static bool find_link(const struct chronos_run *run, struct event *ret)
+{
+    for (uint64_t at = 0; next_event(run, &at, ret);) {
+        if (value_of(ret, "url")[0] != '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- Slack: https://docs.slack.dev/reference/block-kit/blocks ---- */
+
+#define SLACK_SECTION ",{\"type\":\"section\",\"text\":{\"type\":\"mrkdwn\",\"verbatim\":true,\"text\":\""
 
 /* Slack reads <!channel> and <URL|text> in what a job's error may contain. */
 static const char *slack_escape(char c)
@@ -115,7 +182,21 @@ static size_t section_size(const char *text)
     return size > 0 ? size : cut(text, SLACK_SECTION_MAX / sizeof("&amp;"));
 }
 
-static void write_slack(FILE *out, const char *subject, const char *text)
+/* A verbatim section shows a URL of its text without a link. */
+static void write_slack_link(FILE *out, const struct chronos_run *run)
+{
+    struct event event;
+
+    if (find_link(run, &event)) {
+        (void)fputs(SLACK_SECTION "<", out);
+        put_slack(out, value_of(&event, "url"), strlen(value_of(&event, "url")));
+        (void)fputs("|Open ", out);
+        put_slack(out, value_of(&event, "job"), strlen(value_of(&event, "job")));
+        (void)fputs(" in Chronos>\"}}", out);
+    }
+}
+
+static void write_slack(FILE *out, const struct chronos_run *run, const char *subject, const char *text)
 {
     (void)fputs("{\"text\":\"", out);
     put_slack(out, subject, strlen(subject));
@@ -125,18 +206,35 @@ static void write_slack(FILE *out, const char *subject, const char *text)
     (void)fputs("\"}}", out);
     for (int count = 0; *text != '\0' && count < SLACK_SECTIONS_MAX; count++) {
         size_t size = section_size(text);
-        (void)fputs(",{\"type\":\"section\",\"text\":{\"type\":\"mrkdwn\",\"verbatim\":true,\"text\":\"", out);
+        (void)fputs(SLACK_SECTION, out);
         put_slack(out, text, size);
         (void)fputs("\"}}", out);
         text += size;
     }
+    if (*text != '\0') {
+        (void)fputs(SLACK_SECTION "The rest is too long for Slack.\"}}", out);
+    }
+    write_slack_link(out, run);
     (void)fputs("]}", out);
 }
 
 /* ---- Teams: https://adaptivecards.io/explorer/ ---- */
 
+static void write_teams_link(FILE *out, const struct chronos_run *run)
+{
+    struct event event;
+
+    if (find_link(run, &event)) {
+        (void)fputs(",\"actions\":[{\"type\":\"Action.OpenUrl\",\"title\":\"Open ", out);
+        put_text(out, value_of(&event, "job"), strlen(value_of(&event, "job")));
+        (void)fputs(" in Chronos\",", out);
+        put_member(out, "url", value_of(&event, "url"));
+        (void)fputs("}]", out);
+    }
+}
+
 /* A RichTextBlock shows text as it is; a TextBlock would read Markdown in a job's error. */
-static void write_teams(FILE *out, const char *subject, const char *text)
+static void write_teams(FILE *out, const struct chronos_run *run, const char *subject, const char *text)
 {
     const char *spacing = "Medium";
 
@@ -145,13 +243,14 @@ static void write_teams(FILE *out, const char *subject, const char *text)
                 "\"type\":\"AdaptiveCard\",\"version\":\"1.4\",",
                 out);
     put_member(out, "fallbackText", subject);
+    write_teams_link(out, run);
     (void)fputs(",\"body\":[{\"type\":\"RichTextBlock\",\"inlines\":[{\"type\":\"TextRun\",\"size\":\"Medium\","
                 "\"weight\":\"Bolder\",",
                 out);
     put_member(out, "text", subject);
     (void)fputs("}]}", out);
     for (size_t size; (size = line_size(text)) > 0; text += size) {
-        bool is_full = ftell(out) + (long)size > TEAMS_BYTES_MAX;
+        bool is_full = ftell(out) + (long)escaped_size(text, size) > TEAMS_BYTES_MAX;
         if (size == 1 && !is_full) { /* an empty line: more space before the next one */
             spacing = "Medium";
             continue;
@@ -170,52 +269,43 @@ static void write_teams(FILE *out, const char *subject, const char *text)
 
 /* ---- PagerDuty: https://developer.pagerduty.com/docs/events-api-v2/trigger-events/ ---- */
 
-/* The items of one event: they begin with the key "event". */
-struct event {
-    const struct chronos_kv *items;
-    uint64_t count;
-};
-
-static const char *key_of(const struct chronos_kv *item)
+static bool is_kind(const struct event *event, const char *kind)
 {
-    return (const char *)item->key.data;
+    return strcmp(value_of(event, "event"), kind) == 0;
 }
 
-static const char *value_of(const struct event *event, const char *key)
+static bool closes_alert(const struct event *event)
 {
-    for (uint64_t i = 0; i < event->count; i++) {
-        if (strcmp(key_of(&event->items[i]), key) == 0) {
-            return (const char *)event->items[i].value.data;
-        }
-    }
-    return "";
+    return is_kind(event, "recovered") || is_kind(event, "deleted");
 }
 
-/* The event at or after `*at`, which then is behind it. False: there is none. */
-static bool next_event(const struct chronos_run *run, uint64_t *at, struct event *ret)
+/* All events of a job have one alert, so that one recovery resolves whatever opened it. */
+static const char *alert_key(const struct event *event)
 {
-    uint64_t begin = *at, end;
+    const char *key = value_of(event, "alert_key");
 
-    while (begin < run->n_context && strcmp(key_of(&run->context[begin]), "event") != 0) {
-        begin++;
-    }
-    for (end = begin + 1; end < run->n_context && strcmp(key_of(&run->context[end]), "event") != 0; end++) {
-    }
-    *at = end;
-    *ret = (struct event){.items = run->context + begin, .count = end - begin};
-    return begin < run->n_context;
+    return key[0] != '\0' ? key : value_of(event, "job");
 }
 
-/* True if the message has a newer event of that job, which then decides about its alert. Events come in the order of
- * their weight; of two at the same time the heavier one decides. */
+/* Events come in the order of their weight, not of their time. Of two at the same time a deletion is the later one;
+ * otherwise the heavier one counts as later. */
+static bool is_later(const struct event *event, const struct event *other)
+{
+    int order = strcmp(value_of(event, "at"), value_of(other, "at"));
+
+    if (order == 0) {
+        order = (int)is_kind(event, "deleted") - (int)is_kind(other, "deleted");
+    }
+    return order != 0 ? order > 0 : event->items < other->items;
+}
+
+/* True if the message has a later event of that alert, which then decides about it. */
 static bool is_outdated(const struct chronos_run *run, const struct event *event)
 {
     struct event other;
 
     for (uint64_t at = 0; next_event(run, &at, &other);) {
-        int newer = strcmp(value_of(&other, "at"), value_of(event, "at"));
-        if (other.items != event->items && strcmp(value_of(&other, "job"), value_of(event, "job")) == 0 &&
-            (newer > 0 || (newer == 0 && other.items < event->items))) {
+        if (strcmp(alert_key(&other), alert_key(event)) == 0 && is_later(&other, event)) {
             return true;
         }
     }
@@ -235,10 +325,22 @@ static void write_head(FILE *out, const struct chronos_run *run, const char *rou
     (void)fputc('"', out);
 }
 
+static void write_resolve(FILE *out, const struct chronos_run *run, const char *routing_key, const char *name)
+{
+    write_head(out, run, routing_key, "resolve", name);
+    (void)fputc('}', out);
+    (void)fputc('\0', out);
+}
+
 static void write_alert(FILE *out, const struct event *event)
 {
-    bool is_slow = strcmp(value_of(event, "event"), "running_too_long") == 0;
+    bool is_slow = is_kind(event, "running_too_long");
 
+    if (value_of(event, "url")[0] != '\0') {
+        (void)fputs(",\"links\":[{\"text\":\"Open in Chronos\",", out);
+        put_member(out, "href", value_of(event, "url"));
+        (void)fputs("}]", out);
+    }
     (void)fputs(",\"client\":\"Chronos\",\"payload\":{", out);
     put_member(out, "summary", value_of(event, "summary"));
     (void)fputc(',', out);
@@ -255,38 +357,51 @@ static void write_alert(FILE *out, const struct event *event)
     (void)fputs("}}}", out);
 }
 
-static void write_rest(FILE *out, const struct chronos_run *run, const char *routing_key, unsigned long count)
+/* The alert for events that the message does not list. Below feature level 3 nothing else tells of them, and alerts
+ * have the name of their job as key. So only a message with such keys opens it, and the end of such an alert resolves
+ * it. */
+static void write_rest(FILE *out, const struct chronos_run *run, const char *routing_key)
 {
-    write_head(out, run, routing_key, "trigger", "more");
-    (void)fprintf(out,
-                  ",\"client\":\"Chronos\",\"payload\":{\"summary\":\"%lu more events of jobs have no alert of their "
-                  "own\",\"source\":\"Chronos\",\"severity\":\"error\"}}",
-                  count);
-    (void)fputc('\0', out);
+    const char *total_text = plugin_context_get(run, "total");
+    unsigned long total = total_text == NULL ? 0 : strtoul(total_text, NULL, 10), listed = 0;
+    bool has_name_as_key = false, closes_one = false;
+    struct event event;
+
+    for (uint64_t at = 0; next_event(run, &at, &event); listed++) {
+        if (strcmp(alert_key(&event), value_of(&event, "job")) == 0) {
+            has_name_as_key = true;
+            closes_one = closes_one || (closes_alert(&event) && !is_outdated(run, &event));
+        }
+    }
+    if (total > listed && has_name_as_key) {
+        write_head(out, run, routing_key, "trigger", "more");
+        (void)fprintf(out,
+                      ",\"client\":\"Chronos\",\"payload\":{\"summary\":\"%lu more events of jobs have no alert of "
+                      "their own\",\"source\":\"Chronos\",\"severity\":\"error\"}}",
+                      total - listed);
+        (void)fputc('\0', out);
+    } else if (closes_one) {
+        write_resolve(out, run, routing_key, "more");
+    }
 }
 
 static void write_pagerduty(FILE *out, const struct chronos_run *run, const char *routing_key)
 {
-    const char *total_text = plugin_context_get(run, "total");
-    unsigned long total = total_text == NULL ? 0 : strtoul(total_text, NULL, 10), listed = 0;
     struct event event;
 
-    for (uint64_t at = 0; next_event(run, &at, &event); listed++) {
-        bool is_over = strcmp(value_of(&event, "event"), "recovered") == 0;
+    for (uint64_t at = 0; next_event(run, &at, &event);) {
         if (is_outdated(run, &event)) {
             continue;
         }
-        write_head(out, run, routing_key, is_over ? "resolve" : "trigger", value_of(&event, "job"));
-        if (is_over) {
-            (void)fputc('}', out);
+        if (closes_alert(&event)) {
+            write_resolve(out, run, routing_key, alert_key(&event));
         } else {
+            write_head(out, run, routing_key, "trigger", alert_key(&event));
             write_alert(out, &event);
+            (void)fputc('\0', out);
         }
-        (void)fputc('\0', out);
     }
-    if (total > listed) {
-        write_rest(out, run, routing_key, total - listed);
-    }
+    write_rest(out, run, routing_key);
 }
 
 /* ---- All forms ---- */
@@ -306,9 +421,9 @@ int32_t form_write(enum form form, const struct chronos_run *run, const char *ro
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a request");
     }
     if (form == FORM_SLACK) {
-        write_slack(out, subject, text);
+        write_slack(out, run, subject, text);
     } else if (form == FORM_TEAMS) {
-        write_teams(out, subject, text);
+        write_teams(out, run, subject, text);
     } else if (form == FORM_PAGERDUTY) {
         write_pagerduty(out, run, routing_key);
     } else {

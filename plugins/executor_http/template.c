@@ -17,7 +17,7 @@ enum placeholder {
     SCHEDULED_TIME,
     ATTEMPT,
     OF_EVENTS, /* from here on: of notifications */
-    PLACEHOLDER_COUNT = OF_EVENTS + 12
+    PLACEHOLDER_COUNT = OF_EVENTS + 14
 };
 
 static const char *const names[PLACEHOLDER_COUNT] = {
@@ -38,11 +38,14 @@ static const char *const names[PLACEHOLDER_COUNT] = {
     ".EventSubject",
     ".EventText",
     ".EventTotal",
+    ".EventURL",
+    ".EventOutput",
 };
 
 /* Keys of the run's context, in the order of the names. */
 static const char *const event_keys[PLACEHOLDER_COUNT - OF_EVENTS] = {
-    "event", "job", "status", "error", "reason", "execution", "attempts", "count", "at", "subject", "text", "total",
+    "event", "job", "status",  "error", "reason", "execution", "attempts",
+    "count", "at",  "subject", "text",  "total",  "url",       "output",
 };
 
 struct values {

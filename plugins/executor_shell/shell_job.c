@@ -380,6 +380,8 @@ static void pack_events(struct packer *packer, const struct chronos_run *run)
         {"CHRONOS_EVENT_SUBJECT", "subject"},
         {"CHRONOS_EVENT_TEXT", "text"},
         {"CHRONOS_EVENT_TOTAL", "total"},
+        {"CHRONOS_EVENT_URL", "url"},
+        {"CHRONOS_EVENT_OUTPUT", "output"},
         {"CHRONOS_EVENT_JSON", "json"},
     };
 

@@ -194,35 +194,101 @@ static void test_pagerduty(void **state)
     run_message_deinit(&rest);
 }
 
-/* Of several events of one job, the newest decides. */
-static void test_pagerduty_of_one_job(void **state)
+/* A message from "key=value" texts; NULL ends them. It is valid until the next call. */
+static struct run_message message_of(const char *text_of_message, const char *const *members)
 {
-#define KV(key, value)                                                                                                 \
-    {                                                                                                                  \
-        {key, sizeof key - 1},                                                                                         \
-        {                                                                                                              \
-            value, sizeof value - 1                                                                                    \
-        }                                                                                                              \
+    static struct chronos_kv items[64];
+    static char keys[64][16];
+    uint64_t count = 0;
+    items[count++] = (struct chronos_kv){{"subject", 7}, {"s", 1}};
+    items[count++] = (struct chronos_kv){{"text", 4}, {text_of_message, strlen(text_of_message)}};
+    items[count++] = (struct chronos_kv){{"json", 4}, {"{}", 2}};
+    for (; *members != NULL; members++, count++) {
+        const char *value = strchr(*members, '=') + 1;
+        (void)snprintf(keys[count], sizeof keys[count], "%.*s", (int)(value - 1 - *members), *members);
+        items[count] = (struct chronos_kv){{keys[count], strlen(keys[count])}, {value, strlen(value)}};
     }
-    static const struct chronos_kv items[] = {
-        KV("subject", "s"),
-        KV("text", "t"),
-        KV("json", "{}"),
-        KV("total", "2"),
-        KV("event", "failed"),
-        KV("job", "a"),
-        KV("at", "2026-12-24T02:00:00.000Z"),
-        KV("event", "recovered"),
-        KV("job", "a"),
-        KV("at", "2026-12-24T02:00:07.000Z"),
+    return (struct run_message){.items = items, .count = count};
+}
+
+static void test_pagerduty_keys(void **state)
+{
+    static const struct {
+        const char *members[12], *requests;
+    } cases[] = {
+        {{"event=failed", "job=a", "alert_key=k"}, "trigger job_01:k;"},
+        {{"event=held", "job=a", "alert_key=k"}, "trigger job_01:k;"},
+        {{"event=missed", "job=a", "alert_key=k"}, "trigger job_01:k;"},
+        {{"event=silent", "job=a", "alert_key=k"}, "trigger job_01:k;"},
+        {{"event=running_too_long", "job=a", "alert_key=k"}, "trigger job_01:k;"},
+        {{"event=recovered", "job=renamed", "alert_key=k"}, "resolve job_01:k;"},
+        {{"event=deleted", "job=a", "alert_key=k"}, "resolve job_01:k;"},
+        /* Of several events of one job, the newest decides. */
+        {{"event=failed", "job=a", "alert_key=k", "at=1", "event=recovered", "job=renamed", "alert_key=k", "at=2"},
+         "resolve job_01:k;"},
+        {{"event=failed", "job=a", "alert_key=k", "at=2", "event=recovered", "job=a", "alert_key=k", "at=1"},
+         "trigger job_01:k;"},
+        {{"event=failed", "job=a", "alert_key=k", "at=1", "event=recovered", "job=a", "alert_key=k", "at=1"},
+         "trigger job_01:k;"},
+        {{"event=failed", "job=a", "alert_key=k", "at=1", "event=deleted", "job=a", "alert_key=k", "at=1"},
+         "resolve job_01:k;"},
+        /* Another job has taken the name. */
+        {{"event=failed", "job=a", "alert_key=new", "at=2", "event=deleted", "job=a", "alert_key=k", "at=1"},
+         "trigger job_01:new;resolve job_01:k;"},
+        /* The alert for unlisted events opens only where a later message resolves it. */
+        {{"total=101", "event=failed", "job=a"}, "trigger job_01:a;trigger job_01:more;"},
+        {{"total=1", "event=recovered", "job=a"}, "resolve job_01:a;resolve job_01:more;"},
+        {{"total=1", "event=recovered", "job=a", "alert_key=a"}, "resolve job_01:a;resolve job_01:more;"},
+        {{"total=101", "event=failed", "job=a", "alert_key=k"}, "trigger job_01:k;"},
     };
-#undef KV
-    struct run_message message = {.items = (struct chronos_kv *)(uintptr_t)items,
-                                  .count = sizeof items / sizeof *items};
-    struct sent sent = tell(*state, "pagerduty", &message);
-    assert_int_equal(sent.count, 1);
-    assert_string_equal(text(sent.bodies[0], "event_action"), "resolve");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct run_message message = message_of("t", cases[i].members);
+        struct sent sent = tell(*state, "pagerduty", &message);
+        char requests[256] = "";
+        for (int j = 0; j < sent.count; j++)
+            (void)snprintf(requests + strlen(requests), sizeof requests - strlen(requests), "%s %s;",
+                           text(sent.bodies[j], "event_action"), text(sent.bodies[j], "dedup_key"));
+        assert_string_equal(requests, cases[i].requests);
+        sent_free(&sent);
+    }
+}
+
+static const cJSON *last_of(const cJSON *array)
+{
+    return cJSON_GetArrayItem(array, cJSON_GetArraySize(array) - 1);
+}
+
+static void test_link_and_output(void **state)
+{
+    static const char *const members[] = {"event=failed", "job=a", "url=https://c.example/?a&b", "output=x\ny", NULL};
+    static char output[200000]; /* more than Slack and Teams take; JSON needs six bytes for each quotation mark */
+    struct world *w = *state;
+    memset(output, '"', sizeof output - 1);
+    output[10000] = '\n';
+    struct run_message message = message_of(output, members);
+
+    struct sent sent = tell(w, "pagerduty", &message);
+    assert_string_equal(text(member(sent.bodies[0], "links")->child, "href"), "https://c.example/?a&b");
+    assert_string_equal(text(member(member(sent.bodies[0], "payload"), "custom_details"), "output"), "x\ny");
     sent_free(&sent);
+
+    sent = tell(w, "slack", &message);
+    const cJSON *link = last_of(member(sent.bodies[0], "blocks"));
+    assert_int_equal(cJSON_GetArraySize(member(sent.bodies[0], "blocks")), 50);
+    assert_string_equal(text(member(link, "text"), "text"), "<https://c.example/?a&amp;b|Open a in Chronos>");
+    assert_string_equal(text(member(link->prev, "text"), "text"), "The rest is too long for Slack.");
+    sent_free(&sent);
+
+    sent = tell(w, "teams", &message);
+    const cJSON *card = member(member(sent.bodies[0], "attachments")->child, "content");
+    assert_string_equal(text(member(card, "actions")->child, "url"), "https://c.example/?a&b");
+    assert_true(sent.sizes[0] < 28 * 1024);
+    sent_free(&sent);
+
+    struct job job = request(w->server, "/echo");
+    job_tell(&job, &message);
+    job_set(&job, "body", "{{.EventURL}} {{.EventOutput}}");
+    expect_text(fake_run(w->host, &job)->out, "\r\n\r\nhttps://c.example/?a&b x\ny");
 }
 
 /* A request that fails ends the run; the next attempt sends all of them again. */
@@ -284,10 +350,15 @@ static void test_refusals(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        WITH_WORLD(test_json),         WITH_WORLD(test_slack),
-        WITH_WORLD(test_teams),        WITH_WORLD(test_pagerduty),
-        WITH_WORLD(test_placeholders), WITH_WORLD(test_pagerduty_of_one_job),
-        WITH_WORLD(test_refusals),     WITH_WORLD(test_pagerduty_failure),
+        WITH_WORLD(test_json),
+        WITH_WORLD(test_slack),
+        WITH_WORLD(test_teams),
+        WITH_WORLD(test_pagerduty),
+        WITH_WORLD(test_placeholders),
+        WITH_WORLD(test_pagerduty_keys),
+        WITH_WORLD(test_link_and_output),
+        WITH_WORLD(test_refusals),
+        WITH_WORLD(test_pagerduty_failure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

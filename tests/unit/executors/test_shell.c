@@ -227,6 +227,7 @@ static void test_events(void **state)
         {{"subject", 7}, {"2 runs failed", 13}}, {{"json", 4}, {longest, sizeof(longest) - 1}},
         {{"event", 5}, {"failed", 6}},           {{"job", 3}, {"backup", 6}},
         {{"event", 5}, {"recovered", 9}},        {{"job", 3}, {"report", 6}},
+        {{"url", 3}, {"http://c", 8}},           {{"output", 6}, {"last", 4}},
     };
     struct job job = command("env | grep ^CHRONOS_EVENT | sort");
 
@@ -234,7 +235,8 @@ static void test_events(void **state)
     job.n_context = sizeof(context) / sizeof(context[0]);
     job_set_key(&job, "env", "CHRONOS_EVENT_JOB", "own");
     const struct run_record *r = fake_run(*state, &job);
-    assert_string_equal(r->out, "CHRONOS_EVENT=failed\nCHRONOS_EVENT_JOB=own\nCHRONOS_EVENT_SUBJECT=2 runs failed\n");
+    assert_string_equal(r->out, "CHRONOS_EVENT=failed\nCHRONOS_EVENT_JOB=own\nCHRONOS_EVENT_OUTPUT=last\n"
+                                "CHRONOS_EVENT_SUBJECT=2 runs failed\nCHRONOS_EVENT_URL=http://c\n");
 }
 
 static void test_environment(void **state)
