@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "state/apply_internal.h"
+#include "state/level.h"
 
 enum status apply_malformed(struct apply *a)
 {
@@ -156,8 +157,10 @@ static enum status apply_entry(struct apply *a, const struct state_entry *entry,
     *result = (struct apply_result){.index = entry->index};
     a->result = result;
     a->now_ms = work->last_stamp; /* time never goes back, also if the leader changes */
-    a->is_tagged = command_format_of(entry->command) == COMMAND_FORMAT_TAGGED;
-    a->wall_ms = a->is_tagged ? command_wall_of(entry->command) : a->now_ms;
+    bool has_fields = command_format_of(entry->command) == COMMAND_FORMAT_TAGGED;
+    a->is_level_3 = work->feature_level >= LEVEL_ROUNDS;
+    a->is_tagged = has_fields || a->is_level_3;
+    a->wall_ms = has_fields ? command_wall_of(entry->command) : a->now_ms;
     a->body = command_body(entry->command);
     a->item_count = 0;
     a->event_count = 0;
@@ -165,7 +168,7 @@ static enum status apply_entry(struct apply *a, const struct state_entry *entry,
     a->origin.audit.action.size = 0;
     memset(&a->own, 0, sizeof a->own);
     a->shown.size = 0;
-    status = a->is_tagged ? take_tagged(a, command_type_of(entry->command)) : STATUS_OK;
+    status = has_fields ? take_tagged(a, command_type_of(entry->command)) : STATUS_OK;
     if (!status)
         status = command_is_idempotent(entry->command) ? carry_out_once(a, command_type_of(entry->command))
                                                        : carry_out(a, command_type_of(entry->command));

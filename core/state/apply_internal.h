@@ -35,7 +35,8 @@ struct apply {
     /* Of the current entry. */
     struct apply_result *result;
     struct reader body;
-    bool is_tagged; /* the command has format 2 (feature level 2) */
+    bool is_tagged;  /* the command has format 2 (feature level 2), or level 3 is in force */
+    bool is_level_3; /* or a later one is in force */
     struct command_origin origin;
     struct command_own own; /* fields of this type of command */
     struct bytes shown;     /* COMMAND_FIELD_SHOWN: the new document of a job; empty: not given */

@@ -4,6 +4,7 @@
  *   level   new with it
  *   1       the release 0.1
  *   2       commands with the leader's wall clock and tagged fields (command.h); names of removed nodes (DRAIN)
+ *   3       rounds, health and alerts (rounds.h, health.h, alerts.h)
  *
  * For a new type of entry, a changed meaning of one, or a new format of a row: add a level above and raise
  * FEATURE_LEVEL. Write it only once that level is in force; read it always. */
@@ -14,7 +15,7 @@
 
 #include "base/error.h"
 
-enum { FEATURE_LEVEL = 2 };
+enum { FEATURE_LEVEL = 3, LEVEL_ROUNDS = 3 };
 
 /* The newest level that this node supports: FEATURE_LEVEL, or the value of CHRONOS_TEST_FEATURE_LEVEL (1 to 99). Any
  * thread. */

@@ -18,7 +18,7 @@ class Again(TestCase):
     def setUpClass(cls):
         cls.node = Node().start()
         cls.addClassCleanup(cls.node.close)
-        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] == 2, "feature level 2")
+        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] == 3, "feature level 3")
 
     def explain(self, job, at):
         answer = self.node.get(f"/api/v1/jobs/{job}/explain?at={quote(at)}")

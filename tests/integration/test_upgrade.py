@@ -16,7 +16,7 @@ from pathlib import Path
 from harness import BUILD, ROOT, TestCase, instant, wait_for
 from members import QUIET, Cluster, write
 
-RELEASED = os.environ.get("CHRONOS_TEST_UPGRADE_FROM", "6321b959bde47ed9a7c5b92c924a233ccfc4f59b")
+RELEASED = os.environ.get("CHRONOS_TEST_UPGRADE_FROM", "00c1a181bad66e421c9adfc6b3ad901e5692f7a6")
 NEW = BUILD / "bin" / "chronos"
 MEND = "run the test in a clone with its history: git fetch --unshallow"
 
@@ -148,7 +148,7 @@ class Upgrade(TestCase):
 
     def is_refused(self, node, program):
         """The data has moved to new files, so a downgrade is impossible."""
-        wait_for(lambda: all(n.status()["feature_level"] == 2 for n in self.cluster.nodes), "feature level 2")
+        wait_for(lambda: all(n.status()["feature_level"] == 3 for n in self.cluster.nodes), "feature level 3")
         self.assertEqual(node.stop(), 0, node.log()[-2000:])
         node.program = program
         node.spawn()
