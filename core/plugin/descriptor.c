@@ -5,18 +5,9 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "plugin/abi_sizes.h"
 #include "plugin/plugin_internal.h"
 #include "plugin/schema.h"
-
-/* The size of a struct in ABI 1.0. It is the minimum for ever: members that were added later are optional. */
-#define SIZE_THROUGH(type, member) (offsetof(struct type, member) + sizeof(((struct type *)0)->member))
-enum {
-    PLUGIN_SIZE_1_0 = SIZE_THROUGH(chronos_plugin, components),
-    COMPONENT_SIZE_1_0 = SIZE_THROUGH(chronos_component, get_extension),
-    OPTION_SIZE_1_0 = SIZE_THROUGH(chronos_option, help),
-    STORAGE_OPS_SIZE_1_0 = SIZE_THROUGH(chronos_storage_ops, close),
-    EXECUTOR_OPS_SIZE_1_0 = SIZE_THROUGH(chronos_executor_ops, drain),
-};
 
 const char *plugin_kind_name(int32_t kind)
 {

@@ -5,6 +5,7 @@
 
 #include "elf_file.h"
 #include "kit.h"
+#include "plugin/abi_sizes.h"
 #include "plugin/schema.h"
 
 static void check_file(struct kit *kit)
@@ -98,7 +99,7 @@ static void check_schema(struct kit *kit, const struct chronos_component *compon
 
 static void check_component(struct kit *kit, const struct chronos_component *component)
 {
-    KIT_EXPECT(kit, component->struct_size >= sizeof(*component), "component of %u bytes is too short",
+    KIT_EXPECT(kit, component->struct_size >= COMPONENT_SIZE_1_0, "component of %u bytes is too short",
                component->struct_size);
     KIT_EXPECT(kit, is_name(component->id), "a component's id is not of [a-z0-9_-]{1,63}");
     KIT_EXPECT(kit, component->kind == CHRONOS_KIND_STORAGE || component->kind == CHRONOS_KIND_EXECUTOR,
@@ -108,8 +109,7 @@ static void check_component(struct kit *kit, const struct chronos_component *com
     KIT_EXPECT(kit, component->ops != NULL && component->create != NULL && component->destroy != NULL,
                "component \"%s\" lacks ops, create or destroy", component->id);
     KIT_EXPECT(kit,
-               component->n_options == 0 ||
-                   (component->options != NULL && component->option_stride >= sizeof(struct chronos_option)),
+               component->n_options == 0 || (component->options != NULL && component->option_stride >= OPTION_SIZE_1_0),
                "component \"%s\": its options have no elements or too short ones", component->id);
     for (uint32_t i = 0; i < component->n_options; i++) {
         check_option(kit, component, i);
@@ -119,7 +119,8 @@ static void check_component(struct kit *kit, const struct chronos_component *com
 
 static void check_storage_slots(struct kit *kit, const struct chronos_storage_ops *ops)
 {
-    KIT_EXPECT(kit, ops->struct_size >= sizeof(*ops), "storage ops of %u bytes are too short", ops->struct_size);
+    KIT_EXPECT(kit, ops->struct_size >= STORAGE_OPS_SIZE_1_0, "storage ops of %u bytes are too short",
+               ops->struct_size);
     KIT_EXPECT(kit,
                ops->open != NULL && ops->limits != NULL && ops->table != NULL && ops->begin != NULL &&
                    ops->commit != NULL && ops->abort != NULL && ops->get != NULL && ops->put != NULL &&
@@ -130,20 +131,31 @@ static void check_storage_slots(struct kit *kit, const struct chronos_storage_op
 
 static void check_executor_slots(struct kit *kit, const struct chronos_executor_ops *ops)
 {
-    KIT_EXPECT(kit, ops->struct_size >= sizeof(*ops), "executor ops of %u bytes are too short", ops->struct_size);
+    KIT_EXPECT(kit, ops->struct_size >= EXECUTOR_OPS_SIZE_1_0, "executor ops of %u bytes are too short",
+               ops->struct_size);
     KIT_EXPECT(kit, ops->start != NULL && ops->cancel != NULL, "start or cancel is NULL");
+}
+
+static void check_revision(struct kit *kit, uint64_t features)
+{
+    const uint32_t revision = (uint32_t)(features >> 32);
+
+    KIT_EXPECT(
+        kit, (features & CHRONOS_FEATURE_PROVISIONAL) == 0 || (revision >= 1 && revision <= CHRONOS_ABI_REVISION),
+        "built for revision %u of the provisional ABI, which had revisions 1 to %u", revision, CHRONOS_ABI_REVISION);
 }
 
 static void check_descriptor(struct kit *kit)
 {
     const struct chronos_plugin *plugin = kit->plugin;
+    const char *build_info = plugin->build_info != NULL ? plugin->build_info : "";
 
     KIT_EXPECT(kit, plugin->reserved0 == 0, "reserved0 is not zero");
     KIT_EXPECT(kit, plugin->host_minor_min <= CHRONOS_ABI_MINOR, "needs ABI minor %u; this kit has %d",
                plugin->host_minor_min, CHRONOS_ABI_MINOR);
     KIT_EXPECT(kit, is_name(plugin->name), "the plugin's name is not of [a-z0-9_-]{1,63}");
-    KIT_EXPECT(kit, plugin->version != NULL && plugin->vendor != NULL && plugin->build_info != NULL,
-               "version, vendor or build_info is NULL");
+    KIT_EXPECT(kit, plugin->version != NULL, "version is NULL");
+    check_revision(kit, plugin->features);
     for (size_t i = 0; plugin->components[i] != NULL; i++) {
         check_component(kit, plugin->components[i]);
         for (size_t j = 0; j < i; j++) {
@@ -157,7 +169,7 @@ static void check_descriptor(struct kit *kit)
         check_executor_slots(kit, kit->component->ops);
     }
     kit_note(kit, "%s %s, component \"%s\"%s%s", plugin->name, plugin->version, kit->component->id,
-             plugin->build_info[0] != '\0' ? ", " : "", plugin->build_info);
+             build_info[0] != '\0' ? ", " : "", build_info);
 }
 
 const struct kit_case CASES_COMMON[] = {

@@ -1,5 +1,6 @@
 /* The minimal host: loads a plugin and provides the functions that the plugin calls. */
 #include "kit.h"
+#include "plugin/abi_sizes.h"
 
 #include <dlfcn.h>
 #include <stdio.h>
@@ -252,7 +253,7 @@ void kit_load(struct kit *kit)
     kit->plugin = entry();
     KIT_EXPECT(kit, kit->plugin != NULL, "%s returned NULL", CHRONOS_PLUGIN_ENTRY);
     KIT_EXPECT(kit, kit->plugin->magic == CHRONOS_PLUGIN_MAGIC, "wrong magic 0x%08x", kit->plugin->magic);
-    KIT_EXPECT(kit, kit->plugin->struct_size >= sizeof(struct chronos_plugin), "descriptor of %u bytes is too short",
+    KIT_EXPECT(kit, kit->plugin->struct_size >= PLUGIN_SIZE_1_0, "descriptor of %u bytes is too short",
                kit->plugin->struct_size);
     KIT_EXPECT(kit, kit->plugin->abi_major == CHRONOS_ABI_MAJOR, "ABI major %u, this kit checks %d",
                kit->plugin->abi_major, CHRONOS_ABI_MAJOR);

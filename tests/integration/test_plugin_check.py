@@ -14,6 +14,7 @@ from harness import BUILD, ROOT
 
 CHECK = BUILD / "bin" / "chronos-plugin-check"
 PLUGINS = BUILD / "lib" / "chronos" / "plugins"
+FIXTURES = BUILD / "tests" / "abi" / "plugins"
 SOURCE = Path(__file__).with_name("unfit_executor.c")
 
 
@@ -74,6 +75,37 @@ class UnfitTest(unittest.TestCase):
         done = subprocess.run([CHECK, "--cases", "executor.run", "--job", '{"stay": "it\'s"}', plugin], capture_output=True, text=True, timeout=60)
         command = done.stdout.partition("again: ")[2].partition("\n")[0]
         self.assertEqual(shlex.split(command)[-3:], ["--job", '{"stay": "it\'s"}', str(plugin)], done.stdout)
+
+
+class ReleasedTest(unittest.TestCase):
+    """Plugins that were built with the headers of a release."""
+    def built(self, kind):
+        releases = sorted((ROOT / "tests" / "abi").glob("v*"))
+        self.assertTrue(releases)
+        return [FIXTURES / f"{release.name}_{kind}.so" for release in releases]
+
+    def passes(self, plugin, *arguments):
+        code, cases = check(plugin, *arguments)
+        self.assertEqual({name: case for name, case in cases.items() if case[0] == "failed"}, {}, plugin)
+        self.assertEqual((code, cases["descriptor.valid"][0]), (0, "passed"))
+
+    def test_executors(self):
+        for plugin in self.built("executor"):
+            self.passes(plugin, "--job", '{"name": "reader"}')
+
+    def test_storage(self):
+        """These stores are in memory, so the cases that open one again are left out."""
+        for plugin in self.built("storage"):
+            self.passes(plugin, "--include", r"^(file|entry|descriptor|extension|host|destroy|files)\.|"
+                                             r"^storage\.(limits|order|cursors|borrowed|not-found|abort|readers|stat)$")
+
+    def test_what_no_headers_had(self):
+        for name, sentence in (("plugin_size", "too short"), ("component_size", "too short"), ("ops_size", "too short"),
+                               ("option_stride", "too short"), ("revision", "of the provisional ABI")):
+            with self.subTest(name):
+                code, cases = check(FIXTURES / f"bad_{name}.so", "--cases", "descriptor.valid")
+                self.assertEqual(code, 1)
+                self.assertIn(sentence, cases["descriptor.valid"][1])
 
 
 class Servers:
