@@ -1,5 +1,5 @@
-/* An executor whose validate() breaks its contract: it waits until the file "gate" exists (30 s at most), then refuses
- * what has "refuse". The host must serve everybody else meanwhile. Runs end at once. */
+/* An executor whose validate() breaks its contract: it waits until the file "gate" exists, then refuses what has
+ * "refuse". The host must serve everybody else meanwhile. Runs end at once. */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -7,7 +7,7 @@
 
 #include <chronos/plugin.h>
 
-enum { TRIES_MAX = 3000, PAUSE_NS = 10000000 };
+enum { PAUSE_NS = 10000000 };
 
 struct slow {
     const struct chronos_host *host;
@@ -27,7 +27,7 @@ static int32_t slow_validate(void *self, const struct chronos_run *run, struct c
     static const char sentence[] = "refused after a long time";
     const char *gate = param(run, "gate");
     (void)self;
-    for (int tries = 0; gate[0] != '\0' && access(gate, F_OK) != 0 && tries < TRIES_MAX; tries++)
+    while (gate[0] != '\0' && access(gate, F_OK) != 0) /* a time limit would open the gate early on a slow machine */
         (void)nanosleep(&pause, NULL);
     if (strcmp(param(run, "refuse"), "true") != 0)
         return CHRONOS_OK;

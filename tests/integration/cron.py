@@ -4,6 +4,7 @@ import os
 import signal
 import subprocess
 import time
+from contextlib import suppress
 from pathlib import Path
 
 from harness import wait_for
@@ -31,7 +32,7 @@ class Cron:
     def _children(self, pid):
         try:
             return Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
-        except FileNotFoundError:
+        except (FileNotFoundError, ProcessLookupError):  # it ended before the open, or before the read
             return []
 
     def is_idle(self):
@@ -47,6 +48,7 @@ class Cron:
 
     def close(self):
         for pid in self._children(self.process.pid):  # cron, and with it the processes that it has started
-            os.kill(int(pid), signal.SIGKILL)
+            with suppress(ProcessLookupError):  # it ended just now
+                os.kill(int(pid), signal.SIGKILL)
         self.process.wait()
         self.process.stderr.close()

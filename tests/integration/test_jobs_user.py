@@ -26,7 +26,7 @@ SECRET = "only-the-node-knows"
 def children(pid):
     try:
         return [int(child) for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
-    except FileNotFoundError:
+    except (FileNotFoundError, ProcessLookupError):  # it ended before the open, or before the read
         return []
 
 

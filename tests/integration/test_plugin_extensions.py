@@ -8,17 +8,10 @@ from pathlib import Path
 
 import uml
 from harness import BACKEND, BUILD, Node, TestCase, wait_for
+from test_runs import alive
 
 INSIDE = "CHRONOS_TEST_IN_MACHINE"
 PLUGIN = BUILD / "tests" / "abi" / "plugins" / "executor_threadless.so"
-
-
-def is_alive(pid):
-    try:
-        with open(f"/proc/{pid}/stat", encoding="ascii") as file:
-            return file.read().split(") ")[1][0] != "Z"
-    except FileNotFoundError:
-        return False
 
 
 class ExtensionsTest(TestCase):
@@ -59,12 +52,12 @@ class ExtensionsTest(TestCase):
         pid = self.started(node, run)
         self.assertEqual(node.post(f"/api/v1/executions/{run}/cancel").status, 202)
         self.assertEqual(node.ended(run)["status"], "cancelled")
-        self.assertFalse(is_alive(pid))
+        self.assertFalse(alive(pid))
 
         run = self.run_command(node, "lost", "echo $$; exec sleep 300")
         pid = self.started(node, run)
         node.kill9()
-        wait_for(lambda: not is_alive(pid), "the program to end with the node")
+        wait_for(lambda: not alive(pid), "the program to end with the node")
 
     def test_in_a_process(self):
         self.check("process")

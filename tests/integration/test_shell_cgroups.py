@@ -12,6 +12,7 @@ import sys
 import time
 import unittest
 from datetime import datetime, timedelta, timezone
+from contextlib import suppress
 from pathlib import Path
 
 from harness import BUILD, Node, TestCase, wait_for
@@ -43,7 +44,8 @@ class Case(TestCase):
     def end_left(self):
         for pid in self.left:
             if alive(pid):
-                os.kill(pid, signal.SIGKILL)
+                with suppress(ProcessLookupError):  # it ended just now
+                    os.kill(pid, signal.SIGKILL)
 
     def started(self, **more):
         node = Node(CONFIG, **more)

@@ -165,22 +165,27 @@ class SlowCheckTest(TestCase):
         self.assertEqual([part[:3] for part in received.split(b"HTTP/1.1 ")[1:]], [b"201", b"200"])
 
     def test_too_many_wait(self):
+        """The waiting requests are dry runs. The gate releases all at once, and a slow machine cannot commit so many
+        writes within PROPOSE_DEADLINE_MS: it rightly answers 504."""
+        dry_run = f"{JOBS}?dry_run=true"
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
         resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 4096), hard))
-        asked = [self.ask("POST", JOBS, self.job("first"))]
+        asked = [self.ask("POST", dry_run, self.job("first"))]
         self.others_are_served()  # the first check is running alone
         for i in range(CHECKS_MAX):
-            asked.append(self.ask("POST", JOBS, self.job(f"j{i}")))
+            asked.append(self.ask("POST", dry_run, self.job(f"j{i}")))
             if i % 64 == 63:  # the node has read them all: a long queue would be refused, too
                 self.others_are_served()
         self.assertFalse(any(one.has_answer() for one in asked))
-        for method, path, body in (("POST", JOBS, self.job("late")), ("POST", f"{JOBS}?dry_run=true", self.job("late"))):
+        for method, path, body in (("POST", JOBS, self.job("late")), ("POST", dry_run, self.job("late"))):
             answer = self.ask(method, path, body).answer()
             self.assertEqual((answer.status, answer.json["code"], answer.headers["Retry-After"]), (503, "OVERLOADED", "1"))
         self.others_are_served()
         self.gate.touch()
-        self.assertEqual([one.answer().status for one in asked], [201] * (CHECKS_MAX + 1))
+        answers = [one.answer() for one in asked]
+        self.assertEqual([(one.status, one.json.get("name")) for one in answers],
+                         [(200, "first")] + [(200, f"j{i}") for i in range(CHECKS_MAX)])
         self.assertEqual(self.node.post(JOBS, self.job("late")).status, 201)
 
     def test_stopping(self):
