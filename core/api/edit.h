@@ -41,6 +41,7 @@ struct edit {
     struct api *api; /* counts the bytes of `text` until the edit ends */
     const struct caller *caller;
     bool dry_run, cancel, force;
+    bool allows_past;   /* the job may have times that have passed */
     bool no_dependents; /* the end of the run starts no other job */
     bool has_link;      /* the request is a span of a trace */
     uint8_t link[RUN_LINK_SIZE];

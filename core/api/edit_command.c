@@ -10,6 +10,7 @@
 
 #include "api/job_audit.h"
 #include "api/job_document.h"
+#include "api/job_finished.h"
 #include "api/job_links.h"
 #include "api/job_overrides.h"
 #include "api/job_patch.h"
@@ -215,7 +216,8 @@ static bool parse_document(struct edit *edit, cJSON *input, const cJSON *stored,
     enum status code = STATUS_NO_MEMORY;
     if (input == NULL)
         field_errors_add(errors, "", "out of memory");
-    else if (job_document_parse(input, stored, &defaults, ret, &code, errors)) {
+    else if ((edit->allows_past ? job_finished_parse : job_document_parse)(input, stored, &defaults, ret, &code,
+                                                                           errors)) {
         memcpy(edit->name, ret->spec.name, sizeof edit->name);
         keep_warnings(edit, ret);
         buffer_clear(&edit->depends);
@@ -477,6 +479,8 @@ static void build_put(struct edit *edit, struct edit_next *next)
     if (parse_document(edit, input, present.document, &job, next)) {
         if (edit->kind == EDIT_PATCH)
             job_patch_warn(registry, &patched, edit->body, input, &edit->warnings);
+        else if (field_get(&(struct fields){.object = input}, "enabled") == NULL)
+            job_finished_keep(&present, moves_slots(&present.spec, &job.spec), &job, &edit->warnings);
         bool agreed = check_rights(edit, &job, present.document, next) &&
                       ask_executor(edit, &present, job.executor, &job.params, next);
         if (agreed && !edit->dry_run)

@@ -39,11 +39,14 @@ static enum status read_queries(const struct http_request *request, struct edit 
 {
     static const char *const with_preview[] = {"dry_run", NULL}, *const with_delete[] = {"cancel", NULL},
                              *const others[] = {NULL};
+    static const char *const with_job[] = {"dry_run", "allow_past", NULL};
     bool has_preview = edit->kind <= EDIT_ROLLBACK || edit->kind == EDIT_REPLAY;
     const char *const *known = has_preview ? with_preview : edit->kind == EDIT_DELETE ? with_delete : others;
-    enum status status = query_check(request, known, err);
+    enum status status = query_check(request, edit->kind <= EDIT_PUT ? with_job : known, err);
     if (status == STATUS_OK)
         (void)query_bool(request, "dry_run", &edit->dry_run, &status, err);
+    if (status == STATUS_OK)
+        (void)query_bool(request, "allow_past", &edit->allows_past, &status, err);
     if (status == STATUS_OK)
         (void)query_bool(request, "cancel", &edit->cancel, &status, err);
     return status;

@@ -8,6 +8,7 @@
 
 #include "api/job_scope.h"
 #include "api/job_table.h"
+#include "base/job_file.h"
 #include "base/map.h"
 
 enum { ON_WORDS = 3, PATH_SIZE = 200, LISTED_SIZE = 160, REFERENCE_MAX = JOB_NAME_MAX };
@@ -397,7 +398,7 @@ static void check_cycle(const struct reading *r)
     map_deinit(&search.seen);
     free(search.steps);
     if (found)
-        field_refuse(r->fields, "depends_on", "makes a cycle%s%s", names ? ": " : "", names ? path : "");
+        field_refuse(r->fields, "depends_on", JOB_FILE_CYCLE "%s%s", names ? ": " : "", names ? path : "");
     else if (!fits)
         field_refuse(r->fields, "depends_on", "the jobs before this one have more than %d dependencies in all",
                      LINKS_FOLLOWED_MAX);

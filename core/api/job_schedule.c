@@ -64,7 +64,8 @@ static struct schedule *compile_member(const char *text, const struct zone *zone
 {
     struct schedule *schedule = NULL;
     enum status status = schedule_parse(&text, 1, zone, options, anchor_ms, &schedule, err);
-    if (status == STATUS_OK && reachable)
+    struct error ignored;
+    if (status == STATUS_OK && (reachable || schedule_check_reachable(schedule, 0, &ignored) != STATUS_OK))
         status = schedule_check_reachable(schedule, now_ms, err);
     if (status == STATUS_OK)
         return schedule;

@@ -17,7 +17,7 @@ struct schedule_fields {
 
 /* `default_zone` applies if the object has no zone. Texts are borrowed. Reports errors, and fills *ret in any case. */
 void schedule_fields_read(const struct fields *fields, const char *default_zone, struct schedule_fields *ret);
-/* `reachable`: refuse a schedule that has no future run. NULL with errors. */
+/* `reachable`: refuse a schedule that has no future run; otherwise only one that never had any. NULL with errors. */
 struct schedule *schedule_fields_compile(const struct fields *fields, const struct schedule_fields *from,
                                          const struct job_defaults *defaults, bool reachable);
 

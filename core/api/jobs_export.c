@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/job_filter.h"
+#include "base/job_file.h"
 #include "base/logging.h"
 
 enum { KEYS_AT_ONCE = 256, PIECE_BYTES = 256 * 1024 };
@@ -48,6 +49,25 @@ static bool collect_key(void *arg, struct bytes key, struct bytes row)
     return keys->count < KEYS_AT_ONCE;
 }
 
+/* Writes the job at the end of `piece` again, so that the export of an import is the same. */
+static enum status sort_depends(struct buffer *piece, size_t begin, struct error *err)
+{
+    static const char member[] = ",\"depends_on\":[";
+    cJSON *job = NULL;
+    if (piece->failed != STATUS_OK ||
+        memmem(piece->data + begin, piece->size - begin, member, sizeof member - 1) == NULL)
+        return STATUS_OK;
+    enum status status = json_parse(piece->data + begin, piece->size - begin, &job, err);
+    if (status == STATUS_OK && !job_file_sort_depends(job))
+        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+    if (status == STATUS_OK) {
+        piece->size = begin;
+        json_print(piece, job);
+    }
+    cJSON_Delete(job);
+    return status;
+}
+
 static enum status add_job(struct job_export *export, struct state_view *view, const struct id *id, struct error *err)
 {
     const struct job_filter *filter = &export->filter;
@@ -63,8 +83,12 @@ static enum status add_job(struct job_export *export, struct state_view *view, c
     }
     if (status != STATUS_OK || !wanted)
         return status;
+    const size_t begin = export->piece.size;
     status = job_write_stored(export->api, view, id, &row, export->reader, &export->piece, err);
-    buffer_append_string(&export->piece, "}\n");
+    buffer_append_char(&export->piece, '}');
+    if (status == STATUS_OK)
+        status = sort_depends(&export->piece, begin, err);
+    buffer_append_char(&export->piece, '\n');
     return status;
 }
 

@@ -1,36 +1,28 @@
 /* POST /jobs:import: each line is a job, which this node creates or replaces with a request to itself. Some lines run
- * at a time, so that they share commits. A line that depends on a job which does not exist yet waits for the next pass
- * over such lines; there is one as long as the pass before has created jobs. */
+ * at a time, so that they share commits. Lines with depends_on come last (import_order.h). */
 #include "api/imports.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/import_order.h"
 #include "api/job_filter.h"
+#include "base/job_file.h"
 #include "base/scalar.h"
 
 enum {
     AT_ONCE = 64,         /* requests of one import */
-    PASSES_MAX = 100,     /* as deep as dependencies may be that stand in the wrong order */
     TRIES_MAX = 3,        /* of a line whose job is created or deleted by others meanwhile */
     BLANK_MAX = 10000,    /* blank lines in one turn of the loop */
+    PING_URL_SIZE = 80,   /* the end of a ping_url, with the key */
     UNSENT_MAX = 1 << 20, /* bytes of results; beyond it the import waits for the client */
     RESULTS_MAX = AT_ONCE * 128 * 1024,
 };
 
 static const char lines_type[] = "application/x-ndjson";
+static const struct bytes nothing = {NULL, 0};
 
 enum on_conflict { ON_CONFLICT_FAIL, ON_CONFLICT_SKIP, ON_CONFLICT_REPLACE };
-
-struct line {
-    size_t at, size;
-    uint32_t number;
-};
-
-struct lines {
-    struct line *items;
-    uint32_t count, capacity;
-};
 
 enum step {
     STEP_NONE, /* the place is free */
@@ -46,7 +38,10 @@ struct running {
     struct import *import;
     enum step step;
     uint32_t tries;
-    struct line line;
+    struct import_line line;
+    bool cuts_parents; /* a dry run without depends_on: a line before this one opens the cycle that the state has */
+    bool is_cut;       /* the dry run lacks parents, so the job differs from the stored one */
+    char ping_url[PING_URL_SIZE];  /* of the line */
     char name[JOB_NAME_TEXT_SIZE]; /* "": unknown */
     struct id job;                 /* COMPARE and later */
     char id[ID_TEXT_SIZE];         /* of the job, for the result; "": none */
@@ -67,10 +62,7 @@ struct import {
     struct buffer text; /* of the request */
     size_t at;
     uint32_t number;
-    struct lines waiting, later; /* the lines of this pass, after the first one, and those of the next pass */
-    uint32_t waiting_at;
-    uint32_t pass, changed; /* jobs that this pass has created or replaced */
-    bool is_last_pass;
+    struct import_order order;
     struct running running[AT_ONCE];
     uint32_t running_count;
     struct buffer results; /* not sent yet */
@@ -99,8 +91,7 @@ static void end_import(struct import *import)
     if (import->next != NULL)
         import->next->previous = import->previous;
     all->count--;
-    free(import->waiting.items);
-    free(import->later.items);
+    import_order_deinit(&import->order);
     buffer_deinit(&import->text);
     buffer_deinit(&import->results);
     free(import);
@@ -108,7 +99,32 @@ static void end_import(struct import *import)
 
 /* --- results --- */
 
-static void write_result(struct running *running, const char *result, struct bytes problem)
+/* Adds what the client must know of a stored job: a ping_url that its senders lack, and warnings. */
+static void write_news(struct json_writer *w, const struct running *running, struct bytes answer)
+{
+    static const char warned[] = "\"warnings\":", pinged[] = "\"ping_url\":";
+    struct error ignored;
+    cJSON *job = NULL;
+    if (memmem(answer.data, answer.size, warned, sizeof warned - 1) == NULL &&
+        memmem(answer.data, answer.size, pinged, sizeof pinged - 1) == NULL)
+        return;
+    if (json_parse(answer.data, answer.size, &job, &ignored) != STATUS_OK) {
+        w->out->failed = STATUS_NO_MEMORY; /* ends the import */
+        return;
+    }
+    const cJSON *warnings = cJSON_GetObjectItemCaseSensitive(job, "warnings");
+    const char *url = job_file_new_ping_url(job, running->ping_url);
+    if (url != NULL)
+        json_member_string(w, "ping_url", url);
+    if (warnings != NULL) {
+        json_key(w, "warnings");
+        json_tree(w, warnings);
+    }
+    cJSON_Delete(job);
+}
+
+/* `problem`, `job`: the answer to the line's request, or empty. */
+static void write_result(struct running *running, const char *result, struct bytes problem, struct bytes job)
 {
     struct import *import = running->import;
     struct json_writer w = json_writer_on(&import->results);
@@ -119,6 +135,8 @@ static void write_result(struct running *running, const char *result, struct byt
     json_member_string(&w, "result", result);
     if (running->id[0] != '\0')
         json_member_string(&w, "id", running->id);
+    if (job.size > 0)
+        write_news(&w, running, job);
     if (problem.size > 0) {
         json_key(&w, "problem");
         json_raw(&w, problem.data, problem.size);
@@ -131,27 +149,13 @@ static void write_result(struct running *running, const char *result, struct byt
 
 static void write_done(struct running *running, const char *result)
 {
-    write_result(running, result, (struct bytes){NULL, 0});
+    write_result(running, result, nothing, nothing);
 }
 
-/* The line is tried again in the next pass. */
-static void put_off(struct running *running)
+static void end_without_memory(struct import *import)
 {
-    struct import *import = running->import;
-    struct lines *later = &import->later;
-    if (later->count == later->capacity) {
-        uint32_t capacity = later->capacity > 0 ? later->capacity * 2 : 64;
-        struct line *items = realloc(later->items, capacity * sizeof *items);
-        if (items == NULL) {
-            import->results.failed = STATUS_NO_MEMORY; /* ends the import */
-            return;
-        }
-        later->items = items;
-        later->capacity = capacity;
-    }
-    later->items[later->count++] = running->line;
-    running->step = STEP_NONE;
-    import->running_count--;
+    import->results.failed = STATUS_NO_MEMORY; /* go_on cuts the answer */
+    arm(import->all);
 }
 
 static bool has_header(const struct http_response *response, const char *name)
@@ -176,24 +180,26 @@ static void read_id(struct running *running, const struct http_response *respons
 static void take_success(struct running *running, const struct http_response *response)
 {
     struct import *import = running->import;
-    if (running->step == STEP_COMPARE && !has_header(response, "ETag:") && !import->dry_run) {
+    const bool is_new = running->step == STEP_CREATE;
+    const bool is_same = running->step == STEP_COMPARE && has_header(response, "ETag:") && !running->is_cut;
+    if (running->step == STEP_COMPARE && !is_same && !import->dry_run) {
         running->step = STEP_CHANGE;
         return;
     }
-    import->changed += !import->dry_run;
+    if (import->dry_run && !is_same && !import_order_assume(&import->order, running->name, is_new))
+        end_without_memory(import);
     read_id(running, response);
-    write_done(running, running->step == STEP_CREATE                                     ? "created"
-                        : running->step == STEP_COMPARE && has_header(response, "ETag:") ? "unchanged"
-                                                                                         : "replaced");
+    if (is_same)
+        write_done(running, "unchanged");
+    else
+        write_result(running, is_new ? "created" : "replaced", nothing, response->body);
 }
 
-/* Whether the first error is that the job depends on one which does not exist, or not yet. */
-static bool is_about_dependencies(const cJSON *problem)
+/* True if only the state has the cycle, because the dry run has not stored the lines before this one. */
+static bool is_old_cycle(const struct running *running, const cJSON *problem)
 {
-    static const char field[] = "/depends_on/";
-    const cJSON *first = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(problem, "errors"), 0);
-    const char *pointer = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(first, "field"));
-    return pointer != NULL && strncmp(pointer, field, sizeof field - 1) == 0;
+    return running->import->dry_run && !running->cuts_parents && running->line.node != NULL &&
+           !running->line.node->has_cycle && job_file_is_cycle(problem);
 }
 
 static void take_problem(struct running *running, const struct http_response *response)
@@ -202,20 +208,23 @@ static void take_problem(struct running *running, const struct http_response *re
     struct error ignored;
     cJSON *problem = NULL;
     if (json_parse(response->body.data, response->body.size, &problem, &ignored) != STATUS_OK) {
-        write_result(running, "failed", (struct bytes){"{}", 2}); /* there was no memory for more */
+        write_result(running, "failed", (struct bytes){"{}", 2}, nothing); /* there was no memory for more */
         return;
     }
     const char *code = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(problem, "code"));
     const bool is_taken = code != NULL && strcmp(code, status_name(STATUS_NAME_TAKEN)) == 0;
     const bool is_raced = running->step == STEP_CREATE ? is_taken : response->status == 404;
-    if (is_taken && import->on_conflict == ON_CONFLICT_SKIP)
+    if (is_taken && import->on_conflict == ON_CONFLICT_SKIP) {
         write_done(running, "skipped");
-    else if (is_raced && import->on_conflict == ON_CONFLICT_REPLACE && running->tries < TRIES_MAX)
+    } else if (is_raced && import->on_conflict == ON_CONFLICT_REPLACE && running->tries < TRIES_MAX) {
         running->step = STEP_BEGIN;
-    else if (!import->is_last_pass && is_about_dependencies(problem))
-        put_off(running);
-    else
-        write_result(running, "failed", response->body);
+    } else if (is_old_cycle(running, problem)) {
+        running->cuts_parents = true;
+        running->tries--; /* nobody else has changed the job */
+        running->step = STEP_BEGIN;
+    } else {
+        write_result(running, "failed", response->body, nothing);
+    }
     cJSON_Delete(problem);
 }
 
@@ -236,18 +245,73 @@ static struct bytes text_of(const struct running *running)
     return (struct bytes){running->import->text.data + running->line.at, running->line.size};
 }
 
-static void read_name(struct running *running)
+/* NULL: the request will tell why. */
+static cJSON *parse_line(const struct running *running)
 {
-    struct bytes text = text_of(running);
-    struct error ignored; /* the request will tell it */
+    const struct bytes text = text_of(running);
+    struct error ignored;
     cJSON *json = NULL;
-    if (json_parse_request(text.data, text.size, &json, &ignored) != STATUS_OK)
-        return;
+    return json_parse_request(text.data, text.size, &json, &ignored) == STATUS_OK ? json : NULL;
+}
+
+static void read_members(struct running *running, cJSON *json)
+{
     cJSON *name = cJSON_GetObjectItemCaseSensitive(json, "name");
+    const char *url = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "ping_url"));
+    const size_t url_size = url != NULL ? strlen(url) : 0;
+    const size_t kept = url_size < sizeof running->ping_url ? url_size : sizeof running->ping_url - 1;
     if (name != NULL && scalar_make_text(name) && cJSON_IsString(name) &&
         strlen(name->valuestring) < sizeof running->name)
         memcpy(running->name, name->valuestring, strlen(name->valuestring) + 1);
+    if (url != NULL)
+        memcpy(running->ping_url, url + url_size - kept, kept); /* the rest is zero */
+}
+
+/* Gives the line a free place, unless it must wait for the jobs that it depends on. */
+static void take_line(struct import *import, struct running *running, struct import_line line)
+{
+    *running = (struct running){.import = import, .line = line};
+    cJSON *json = parse_line(running);
+    const cJSON *parents = cJSON_GetObjectItemCaseSensitive(json, "depends_on");
+    read_members(running, json);
+    if (line.node != NULL || parents == NULL || running->name[0] == '\0') {
+        running->step = STEP_BEGIN;
+        import->running_count++;
+    } else if (!import_order_hold(&import->order, line, running->name, parents)) {
+        end_without_memory(import);
+    }
     cJSON_Delete(json);
+}
+
+static bool is_cut(const void *arg, const char *parent)
+{
+    const struct running *running = arg;
+    const struct job_node *node = job_graph_find(&running->import->order.graph, parent);
+    return running->cuts_parents || (node != NULL && node->is_coming);
+}
+
+/* The line as the server must get it; `out` has it if that is another text. */
+static struct bytes body_of(struct running *running, struct buffer *out)
+{
+    const bool may_cut = running->import->dry_run && running->line.node != NULL;
+    cJSON *json = may_cut || running->step != STEP_CREATE ? parse_line(running) : NULL;
+    if (json == NULL)
+        return text_of(running);
+    job_file_drop_enabled(json);
+    if (may_cut && !job_file_cut(json, "depends_on", is_cut, running, &running->is_cut))
+        out->failed = STATUS_NO_MEMORY;
+    json_print(out, json);
+    cJSON_Delete(json);
+    return buffer_bytes(out);
+}
+
+static const char *query_of(const struct running *running)
+{
+    const struct import *import = running->import;
+    const bool dry_run = import->dry_run || running->step == STEP_COMPARE;
+    if (cluster_feature_level_agreed(import->all->api->config.cluster) < 3) /* an older node may get the request */
+        return dry_run ? "dry_run=true" : "";
+    return dry_run ? "allow_past=true&dry_run=true" : "allow_past=true";
 }
 
 static bool find_job(struct running *running)
@@ -264,30 +328,35 @@ static bool find_job(struct running *running)
 
 static void send_request(struct running *running)
 {
-    const struct import *import = running->import;
+    struct import *import = running->import;
     struct api *api = import->all->api;
     const bool is_new = running->step == STEP_CREATE;
-    const char *query = import->dry_run || running->step == STEP_COMPARE ? "dry_run=true" : "";
+    const char *query = query_of(running);
+    struct buffer body;
     char path[64] = "/api/v1/jobs";
     if (!is_new) {
         size_t size = strlen(path);
         path[size] = '/';
         id_format(JOB_ID_PREFIX, &running->job, path + size + 1);
     }
+    buffer_init(&body, running->line.size + JOB_DOCUMENT_MAX); /* printing may make it longer */
     struct http_request request = {
         .method = is_new ? METHOD_POST : METHOD_PUT,
         .peer = import->has_peer ? import->peer : NULL,
         .path = {path, strlen(path)},
         .query = {query, strlen(query)},
-        .body = text_of(running),
+        .body = body_of(running, &body),
     };
     memcpy(request.request_id, import->request_id, sizeof request.request_id);
-    if (inner_expect(&api->inner, on_answer, running, &running->token)) {
+    if (body.failed != STATUS_OK) {
+        write_result(running, "failed", (struct bytes){"{}", 2}, nothing); /* there is no memory for more */
+    } else if (inner_expect(&api->inner, on_answer, running, &running->token)) {
         request.token = running->token;
         api_ask(api, &import->caller, &request);
     } else {
         arm(import->all); /* tries again; JOB_IMPORTS_MAX imports never have so many requests */
     }
+    buffer_deinit(&body);
 }
 
 static void begin_line(struct running *running)
@@ -311,20 +380,16 @@ static bool is_blank(char c)
 }
 
 /* False: there is none, or this turn has skipped enough blank lines. */
-static bool next_line(struct import *import, uint32_t *blank, struct line *ret)
+static bool next_line(struct import *import, uint32_t *blank, struct import_line *ret)
 {
-    if (import->pass > 0) {
-        if (import->waiting_at == import->waiting.count)
-            return false;
-        *ret = import->waiting.items[import->waiting_at++];
-        return true;
-    }
+    if (import->at == import->text.size)
+        return import_order_take(&import->order, import->running_count == 0, ret);
     while (import->at < import->text.size && *blank < BLANK_MAX) {
         const char *from = import->text.data + import->at;
         size_t left = import->text.size - import->at;
         const char *end = memchr(from, '\n', left);
         size_t size = end != NULL ? (size_t)(end - from) : left;
-        *ret = (struct line){import->at, size, ++import->number};
+        *ret = (struct import_line){import->at, size, ++import->number, NULL};
         import->at += end != NULL ? size + 1 : size;
         while (ret->size > 0 && is_blank(from[ret->size - 1]))
             ret->size--;
@@ -337,26 +402,22 @@ static bool next_line(struct import *import, uint32_t *blank, struct line *ret)
 
 static bool has_more(const struct import *import)
 {
-    return import->pass > 0 ? import->waiting_at < import->waiting.count : import->at < import->text.size;
+    return import->at < import->text.size || import->order.taken < import->order.count;
 }
 
-/* Begins the next pass, or ends the import. */
-static void end_pass(struct import *import)
+/* No request runs. */
+static void go_on_idle(struct import *import)
 {
-    struct imports *all = import->all;
-    if (import->later.count == 0) {
-        if (http_stream_end(all->api->server, import->token)) /* otherwise on_closed follows */
+    struct api *api = import->all->api;
+    if (!has_more(import)) {
+        if (http_stream_end(api->server, import->token)) /* otherwise on_closed follows */
             end_import(import);
         return;
     }
-    free(import->waiting.items);
-    import->waiting = import->later;
-    import->later = (struct lines){.items = NULL};
-    import->waiting_at = 0;
-    import->is_last_pass = import->changed == 0 || ++import->pass == PASSES_MAX;
-    import->pass += import->pass == 0;
-    import->changed = 0;
-    arm(all);
+    if (import->at == import->text.size && !import->order.is_sorted &&
+        !import_order_prepare(&import->order, cluster_state(api->config.cluster)))
+        end_without_memory(import);
+    arm(import->all);
 }
 
 /* False: the import waits for its client. */
@@ -382,11 +443,9 @@ static void go_on(struct import *import)
         return;
     for (uint32_t i = 0; i < AT_ONCE; i++) {
         struct running *running = &import->running[i];
-        if (running->step == STEP_NONE && next_line(import, &blank, &running->line)) {
-            *running = (struct running){.import = import, .step = STEP_BEGIN, .line = running->line};
-            import->running_count++;
-            read_name(running);
-        }
+        struct import_line line;
+        if (running->step == STEP_NONE && next_line(import, &blank, &line))
+            take_line(import, running, line);
         if (running->step == STEP_BEGIN) {
             begin_line(running);
         } else if (running->step == STEP_CHANGE) {
@@ -394,10 +453,10 @@ static void go_on(struct import *import)
             send_request(running);
         }
     }
-    if (import->results.size > 0 || (import->running_count == 0 && has_more(import)))
+    if (import->results.size > 0 || import->results.failed != STATUS_OK)
         arm(import->all);
     else if (import->running_count == 0)
-        end_pass(import);
+        go_on_idle(import);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -498,8 +557,8 @@ void handle_job_import(void *arg, const struct http_request *request, const stru
     bearer_keep(api, request, &import->bearer);
     buffer_init(&import->text, request->body.size);
     buffer_init(&import->results, RESULTS_MAX);
+    import_order_init(&import->order);
     enum status status = read_request(request, import, &err);
-    import->is_last_pass = import->dry_run; /* it creates no jobs that others could depend on */
     join(api->imports, import);
     const struct http_stream stream = {
         .drained = on_drained, .closed = on_closed, .arg = import, .unsent_max = UNSENT_MAX, .is_cut_by_drain = true};

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "ctl/apply.h"
 #include "ctl/job_match.h"
+#include "ctl/manifest_send.h"
 #include "ctl/resolve.h"
 #include "ctl/rest.h"
 #include "ctl/show.h"
@@ -15,16 +15,20 @@ enum { APPLY_TRIES = 2 }; /* if somebody else edits the job in between, compare 
 struct applying {
     const struct manifest *manifest;
     struct manifest_item *item;
-    const cJSON *json; /* that of the item; in a dry run without references to what would be created before it */
     const char *name;
     bool dry_run;
     cJSON *plan; /* NULL: print the result */
 };
 
-/* `present` NULL: the item is new. */
-static int plan(const struct applying *applying, cJSON *present, cJSON *wanted)
+static struct item_request request_of(const struct applying *applying, struct request request, bool dry_run)
 {
-    bool is_cut = applying->json != applying->item->json;
+    return (struct item_request){
+        .manifest = applying->manifest, .item = applying->item, .request = request, .dry_run = dry_run};
+}
+
+/* `present` NULL: the item is new. `is_cut`: `wanted` lacks references. */
+static int plan(const struct applying *applying, cJSON *present, cJSON *wanted, bool is_cut)
+{
     if ((!is_cut || manifest_restore_references(applying->item, wanted)) &&
         plan_add(applying->plan, applying->item, present, wanted))
         return EXIT_CODE_OK;
@@ -36,26 +40,21 @@ static int plan(const struct applying *applying, cJSON *present, cJSON *wanted)
 static int create(struct invocation *invocation, const struct applying *applying, const char *path)
 {
     struct manifest_item *item = applying->item;
-    bool is_job = item->kind == KIND_JOB;
-    struct buffer to;
-    cJSON *answer;
-    buffer_init(&to, PATH_BYTES_MAX);
-    buffer_append_string(&to, is_job ? "/api/v1/jobs" : path);
-    if (applying->dry_run)
-        query_append(&to, "dry_run", "true");
-    struct request request = {.method = is_job ? "POST" : "PUT",
-                              .path = to.data,
-                              .repeatable = applying->dry_run,
-                              .once = is_job && !applying->dry_run};
-    int code = send_job(invocation, item->label, &request, applying->json, &answer, NULL);
-    buffer_deinit(&to);
+    bool is_job = item->kind == KIND_JOB, is_cut = false;
+    cJSON *answer = NULL;
+    const struct request request = {.method = is_job ? "POST" : "PUT",
+                                    .path = is_job ? "/api/v1/jobs" : path,
+                                    .repeatable = applying->dry_run,
+                                    .once = is_job && !applying->dry_run};
+    const struct item_request what = request_of(applying, request, applying->dry_run);
+    int code = manifest_send_json(invocation, &what, &answer, NULL, &is_cut);
     if (code != EXIT_CODE_OK)
         return code;
     item->is_coming = applying->dry_run;
     manifest_drop_warnings(applying->manifest, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
     show_warnings(item->label, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
     code = applying->plan != NULL
-               ? plan(applying, NULL, answer)
+               ? plan(applying, NULL, answer, is_cut)
                : show_item_done(invocation, item->kind, answer, applying->dry_run ? "would be created" : "created");
     cJSON_Delete(answer);
     return code;
@@ -65,18 +64,12 @@ static int create(struct invocation *invocation, const struct applying *applying
 static int replace(struct invocation *invocation, const struct applying *applying, const char *path, const char *etag,
                    bool last_try, bool *ret_again)
 {
-    struct buffer body;
     struct response response;
     struct error err;
     cJSON *answer;
-    buffer_init(&body, PATH_BYTES_MAX * 256);
-    json_print(&body, applying->json);
-    struct request request = {
-        .method = "PUT", .path = path, .body = body.data, .if_match = etag[0] != '\0' ? etag : NULL};
-    enum status status = body.failed == STATUS_OK ? client_call(invocation->client, &request, &response, &err)
-                                                  : error_set(&err, body.failed, "the job is too large");
-    buffer_deinit(&body);
-    if (status != STATUS_OK)
+    const struct request request = {.method = "PUT", .path = path, .if_match = etag[0] != '\0' ? etag : NULL};
+    const struct item_request what = request_of(applying, request, false);
+    if (manifest_send(invocation, &what, &response, NULL, &err) != STATUS_OK)
         return complain_error(applying->item->label, &err);
     int code = EXIT_CODE_OK;
     *ret_again = response.status == 412 && !last_try;
@@ -100,26 +93,23 @@ static int replace(struct invocation *invocation, const struct applying *applyin
     return code;
 }
 
-/* Gets the file's job as the server would store it. */
-static int try_out(struct invocation *invocation, const struct applying *applying, const char *path, cJSON **ret,
-                   char ret_etag[128])
+/* A pipeline must not look as if such a job were running. */
+static void warn_of_failed(const struct manifest_item *item, const cJSON *job)
 {
-    struct buffer dry;
-    buffer_init(&dry, PATH_BYTES_MAX);
-    buffer_append_string(&dry, path);
-    query_append(&dry, "dry_run", "true");
-    int code = send_job(invocation, applying->item->label, &(struct request){.method = "PUT", .path = dry.data},
-                        applying->json, ret, ret_etag);
-    buffer_deinit(&dry);
-    return code;
+    const char *reason = member_string(job, "disabled_reason");
+    if (reason != NULL && (strcmp(reason, "failures") == 0 || strcmp(reason, "quarantined") == 0) &&
+        !cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(item->json, "enabled")))
+        complain(item->label, "warning: the job stays disabled (%s); enable it to start it again", reason);
 }
 
 static int replace_if_different(struct invocation *invocation, const struct applying *applying, const char *path,
                                 cJSON *present, const char *etag, bool last_try, bool *ret_again)
 {
     char same_as[128] = "";
-    cJSON *wanted, *shown = cJSON_Duplicate(present, true);
-    int code = shown != NULL ? try_out(invocation, applying, path, &wanted, same_as) : EXIT_CODE_REFUSED;
+    bool is_cut = false;
+    cJSON *wanted = NULL, *shown = cJSON_Duplicate(present, true);
+    const struct item_request trial = request_of(applying, (struct request){.method = "PUT", .path = path}, true);
+    int code = shown != NULL ? manifest_send_json(invocation, &trial, &wanted, same_as, &is_cut) : EXIT_CODE_REFUSED;
     if (code != EXIT_CODE_OK) {
         cJSON_Delete(shown);
         return code;
@@ -127,16 +117,18 @@ static int replace_if_different(struct invocation *invocation, const struct appl
     /* The comparison must not see them. */
     cJSON *warnings = cJSON_DetachItemFromObjectCaseSensitive(wanted, "warnings");
     manifest_drop_warnings(applying->manifest, warnings);
-    bool is_cut = applying->json != applying->item->json;
     bool same =
         !is_cut && ((same_as[0] != '\0' && strcmp(same_as, etag) == 0) ||
                     (applying->item->kind != KIND_VARIABLE && job_is_equal(wanted, present) &&
                      !job_gives_secret(applying->item->json, wanted))); /* the server compares secret variables */
-    if (!same && applying->dry_run)
+    applying->item->is_changing = !same && applying->dry_run;
+    if (applying->item->is_changing)
         show_warnings(applying->item->label, warnings);
+    else if (same)
+        warn_of_failed(applying->item, shown);
     cJSON_Delete(warnings);
     if (applying->plan != NULL)
-        code = same ? EXIT_CODE_OK : plan(applying, present, wanted);
+        code = same ? EXIT_CODE_OK : plan(applying, present, wanted, is_cut);
     else if (same || applying->dry_run)
         code = show_item_done(invocation, applying->item->kind, shown, same ? "unchanged" : "would be updated");
     else
@@ -180,28 +172,23 @@ static int apply_item(struct invocation *invocation, const struct manifest *mani
 {
     struct applying applying = {.manifest = manifest,
                                 .item = item,
-                                .json = item->json,
                                 .name = member_string(item->json, "name"),
                                 .dry_run = plan != NULL || arguments_switch(&invocation->arguments, "dry-run", false),
                                 .plan = plan};
-    struct error err;
-    cJSON *rest;
     int code = EXIT_CODE_OK;
     bool again = true;
-    if (manifest_cut_references(manifest, item, &rest, &err) != STATUS_OK)
-        return complain_error(item->label, &err);
-    applying.json = rest != NULL ? rest : item->json;
     for (int i = 1; i <= APPLY_TRIES && again && code == EXIT_CODE_OK; i++) {
         again = false;
         code = apply_try(invocation, &applying, i == APPLY_TRIES, &again);
     }
-    cJSON_Delete(rest);
     return code;
 }
 
 int apply_manifest(struct invocation *invocation, struct manifest *manifest, cJSON *plan)
 {
-    int code = EXIT_CODE_OK;
+    int code = manifest_sort_for_server(invocation, manifest);
+    if (code != EXIT_CODE_OK)
+        return code;
     for (size_t i = 0; i < manifest->count && code != EXIT_CODE_UNREACHABLE; i++) {
         int one = apply_item(invocation, manifest, &manifest->items[i], plan);
         code = one == EXIT_CODE_UNREACHABLE || code == EXIT_CODE_OK ? one : code;

@@ -5,6 +5,8 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/job_file.h"
+#include "base/job_graph.h"
 #include "base/json.h"
 #include "base/limits.h"
 #include "ctl/job_match.h"
@@ -20,6 +22,53 @@ enum {
     EXPORT_MODE = 0600,          /* only the owner may read commands, addresses and environments */
 };
 
+/* --- jobs --- */
+
+/* Puts the jobs into the order in which job import creates them, so that the export of an import is the same. False:
+ * out of memory. */
+static bool sort_jobs(cJSON *jobs)
+{
+    struct job_graph graph;
+    struct map named;
+    cJSON *job;
+    bool done = true;
+    job_graph_init(&graph);
+    map_init(&named);
+    cJSON_ArrayForEach(job, jobs) {
+        const char *name = member_string(job, "name");
+        if (name != NULL && done)
+            done = job_file_sort_depends(job) && map_put(&named, name, strlen(name), job, NULL) == STATUS_OK &&
+                   job_graph_define(&graph, name, cJSON_GetObjectItemCaseSensitive(job, "depends_on")) != NULL;
+    }
+    for (const struct job_node *node = done ? job_graph_sort(&graph) : NULL; node != NULL; node = node->next_sorted)
+        if ((job = map_get(&named, node->name, strlen(node->name))) != NULL)
+            (void)cJSON_AddItemToArray(jobs, cJSON_DetachItemViaPointer(jobs, job)); /* allocates nothing */
+    map_deinit(&named);
+    job_graph_deinit(&graph);
+    return done;
+}
+
+/* Leaves what job import needs. A ping URL is a secret, so it stays only on request. False: out of memory. */
+static bool prepare_jobs(const struct invocation *invocation, cJSON *jobs)
+{
+    const bool keeps_urls = arguments_switch(&invocation->arguments, "ping-urls", false);
+    int lacking = 0;
+    cJSON *job;
+    cJSON_ArrayForEach(job, jobs) {
+        cJSON *url = keeps_urls ? cJSON_DetachItemFromObjectCaseSensitive(job, "ping_url") : NULL;
+        job_strip(job);
+        lacking += url == NULL && cJSON_HasObjectItem(job, "ping");
+        if (url != NULL && !cJSON_AddItemToObject(job, "ping_url", url)) {
+            cJSON_Delete(url);
+            return false;
+        }
+    }
+    if (lacking > 0)
+        complain(NULL, "the ping URL of %d job%s is not in the export, so job import gives out a new one; %s", lacking,
+                 lacking == 1 ? "" : "s", keeps_urls ? "viewers cannot read ping URLs" : "--ping-urls keeps it");
+    return sort_jobs(jobs);
+}
+
 /* Ordered by age, so that a job that is renamed meanwhile does not move to another page. Each page contains everything
  * that was committed before its request, whichever node answers. */
 static int get_jobs(struct invocation *invocation, cJSON **ret)
@@ -33,16 +82,18 @@ static int get_jobs(struct invocation *invocation, cJSON **ret)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    cJSON *rest = cJSON_DetachItemFromObjectCaseSensitive(*ret, "next_cursor"), *job;
+    cJSON *rest = cJSON_DetachItemFromObjectCaseSensitive(*ret, "next_cursor");
     bool more = cJSON_IsString(rest);
     cJSON_Delete(rest);
-    cJSON_ArrayForEach(job, cJSON_GetObjectItemCaseSensitive(*ret, "jobs"))
-        job_strip(job);
-    if (!more)
+    if (!more && prepare_jobs(invocation, cJSON_GetObjectItemCaseSensitive(*ret, "jobs")))
         return EXIT_CODE_OK;
     cJSON_Delete(*ret);
-    complain(NULL, "more than %d jobs, which is what job import reads at once; export in parts: --name PREFIX, --tag",
-             MANIFEST_JOBS_MAX);
+    if (more)
+        complain(NULL,
+                 "more than %d jobs, which is what job import reads at once; export in parts: --name PREFIX, --tag",
+                 MANIFEST_JOBS_MAX);
+    else
+        complain(NULL, "out of memory");
     return EXIT_CODE_REFUSED;
 }
 
@@ -112,12 +163,13 @@ static int add_kind(struct invocation *invocation, enum kind kind, const cJSON *
     for (cJSON *item = list->child, *next; item != NULL; item = next) {
         const char *name = member_string(item, "name");
         next = item->next;
+        const bool is_stored = kind != KIND_LOCK || member_int(item, "version", 0) > 0; /* or only runs name the lock */
         job_strip(item);
         if (kind == KIND_VARIABLE)
             cJSON_DeleteItemFromObjectCaseSensitive(item, "key"); /* means nothing to another cluster */
         bool is_wanted = jobs == NULL || name == NULL ||
                          (kind == KIND_VARIABLE ? names_variable(&text, name) : is_used(jobs, kind, name));
-        if (!is_wanted)
+        if (!is_wanted || !is_stored)
             cJSON_Delete(cJSON_DetachItemViaPointer(list, item));
     }
     buffer_deinit(&text);

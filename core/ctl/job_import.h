@@ -11,10 +11,13 @@ enum import_fate { FATE_NOT_DONE, FATE_CREATE, FATE_REPLACE, FATE_SKIP, FATE_UNC
 
 struct import_item {
     enum import_fate fate;
-    bool was_sent;   /* the request to create the job was sent */
-    bool is_there;   /* and the server has created it, although its response was lost */
-    bool was_warned; /* the warnings of the dry run were shown */
-    char etag[128];  /* of the job that is replaced */
+    bool was_sent;      /* the request to create the job was sent */
+    bool is_there;      /* and the server has created it, although its response was lost */
+    bool was_warned;    /* the warnings of the dry run were shown */
+    char etag[128];     /* of the job that is replaced */
+    bool has_ping_url;  /* the job that is replaced has one, and keeps it */
+    bool gets_ping_url; /* a new one, which the senders of its pings lack */
+    char *new_ping_url; /* NULL: not known */
 };
 
 struct import {
@@ -35,6 +38,9 @@ void import_clear_progress(struct import *import);
 /* Compares a job with the one on the server, asks the server whether it accepts the job, and sets its fate. An exit
  * code other than OK ends the import. */
 int import_judge(struct import *import, size_t at);
+
+/* `stored`: the job as the server has stored it, or would store it. */
+void import_note_ping_url(struct import_item *item, const struct manifest_item *job, const cJSON *stored);
 
 /* Prints the result of one job at once, so that it is visible after an interruption. */
 void import_show_item(struct import *import, size_t at);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ctl/job_match.h"
+#include "ctl/manifest_send.h"
 #include "ctl/rest.h"
 #include "ctl/show.h"
 
@@ -25,30 +26,27 @@ static bool has_masks(struct import *import, const struct manifest_item *job, co
     return found;
 }
 
-/* Asks the server whether it accepts the job, and gets the document that it would store. FATE_FAIL in *ret_fate: it
- * does not, and that was reported. */
-static int try_out(struct import *import, const struct manifest_item *job, const char *method, const char *path,
-                   cJSON **ret, char ret_etag[128], enum import_fate *ret_fate)
+struct trial {
+    cJSON *wanted;     /* the document that the server would store; NULL: it refuses the job, and that was reported */
+    char same_as[128]; /* the job's ETag if nothing would change */
+    bool is_cut;       /* see manifest_send */
+};
+
+/* Asks the server whether it accepts the job; if not, the job's fate is FATE_FAIL. */
+static int try_out(struct import *import, size_t at, const char *method, const char *path, struct trial *ret)
 {
-    struct buffer dry;
-    struct error err;
-    cJSON *answer = NULL, *rest;
+    const struct item_request what = {.manifest = &import->manifest,
+                                      .item = &import->manifest.items[at],
+                                      .request = {.method = method, .path = path, .repeatable = true},
+                                      .dry_run = true,
+                                      .is_restored = true};
+    *ret = (struct trial){.wanted = NULL};
     import_clear_progress(import);
-    if (manifest_cut_references(&import->manifest, job, &rest, &err) != STATUS_OK) {
-        *ret_fate = FATE_FAIL;
-        *ret = NULL;
-        return complain_error(job->label, &err);
-    }
-    buffer_init(&dry, PATH_BYTES_MAX);
-    buffer_append_string(&dry, path);
-    query_append(&dry, "dry_run", "true");
-    const struct request request = {.method = method, .path = dry.data, .repeatable = true};
-    int code = send_job(import->invocation, job->label, &request, rest != NULL ? rest : job->json, &answer, ret_etag);
-    cJSON_Delete(rest);
-    buffer_deinit(&dry);
+    int code = manifest_send_json(import->invocation, &what, &ret->wanted, ret->same_as, &ret->is_cut);
     if (code != EXIT_CODE_OK)
-        *ret_fate = FATE_FAIL;
-    *ret = answer;
+        import->items[at].fate = FATE_FAIL;
+    else
+        import_note_ping_url(&import->items[at], what.item, ret->wanted);
     return code == EXIT_CODE_UNREACHABLE ? code : EXIT_CODE_OK;
 }
 
@@ -69,25 +67,27 @@ static int judge_absent(struct import *import, size_t at, const char *path)
 {
     const struct manifest_item *job = &import->manifest.items[at];
     struct import_item *item = &import->items[at];
-    cJSON *wanted;
+    struct trial trial;
+    item->has_ping_url = false;
     item->fate = FATE_FAIL;
     if (has_masks(import, job, NULL))
         return EXIT_CODE_OK;
     item->fate = FATE_CREATE;
     bool is_job = job->kind == KIND_JOB;
-    int code =
-        try_out(import, job, is_job ? "POST" : "PUT", is_job ? "/api/v1/jobs" : path, &wanted, NULL, &item->fate);
-    warn_once(import, at, cJSON_GetObjectItemCaseSensitive(wanted, "warnings"));
-    cJSON_Delete(wanted);
+    int code = try_out(import, at, is_job ? "POST" : "PUT", is_job ? "/api/v1/jobs" : path, &trial);
+    warn_once(import, at, cJSON_GetObjectItemCaseSensitive(trial.wanted, "warnings"));
+    cJSON_Delete(trial.wanted);
     return code;
 }
 
-/* `same`: the server, which knows the secrets, says that nothing changes. */
-static enum import_fate judge_same(struct import *import, size_t at, cJSON *wanted, cJSON *present, bool same)
+static enum import_fate judge_same(struct import *import, size_t at, const struct trial *trial, cJSON *present)
 {
     const struct manifest_item *job = &import->manifest.items[at];
+    cJSON *wanted = trial->wanted;
+    /* The server, which knows the secrets, says that nothing changes. */
+    bool same = trial->same_as[0] != '\0' && strcmp(trial->same_as, import->items[at].etag) == 0;
     bool hidden = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(wanted, "secrets_differ"));
-    bool equal = job_is_equal(wanted, present) && !manifest_refers_to_coming(&import->manifest, job);
+    bool equal = job_is_equal(wanted, present) && !trial->is_cut;
     bool secret = !same && (job->kind == KIND_VARIABLE || job_gives_secret(job->json, wanted));
     if (equal && (!secret || import->items[at].was_sent))
         return import->items[at].was_sent ? FATE_CREATE : FATE_UNCHANGED; /* this import created it */
@@ -105,8 +105,8 @@ static int judge_present(struct import *import, size_t at, const char *path, cJS
 {
     const struct manifest_item *job = &import->manifest.items[at];
     struct import_item *item = &import->items[at];
-    char same_as[128] = "";
-    cJSON *wanted = NULL;
+    struct trial trial;
+    item->has_ping_url = !item->was_sent && cJSON_HasObjectItem(present, "ping_url");
     item->fate = FATE_SKIP;
     if (import->on_conflict == ON_CONFLICT_SKIP && !item->was_sent)
         return EXIT_CODE_OK;
@@ -114,15 +114,15 @@ static int judge_present(struct import *import, size_t at, const char *path, cJS
     if (has_masks(import, job, present))
         return EXIT_CODE_OK;
     item->fate = FATE_REPLACE;
-    int code = try_out(import, job, "PUT", path, &wanted, same_as, &item->fate);
+    int code = try_out(import, at, "PUT", path, &trial);
     /* The comparison must not see them. */
-    cJSON *warnings = cJSON_DetachItemFromObjectCaseSensitive(wanted, "warnings");
-    if (wanted != NULL)
-        item->fate = judge_same(import, at, wanted, present, same_as[0] != '\0' && strcmp(same_as, item->etag) == 0);
+    cJSON *warnings = cJSON_DetachItemFromObjectCaseSensitive(trial.wanted, "warnings");
+    if (trial.wanted != NULL)
+        item->fate = judge_same(import, at, &trial, present);
     item->is_there = item->was_sent && item->fate == FATE_CREATE;
     warn_once(import, at, warnings);
     cJSON_Delete(warnings);
-    cJSON_Delete(wanted);
+    cJSON_Delete(trial.wanted);
     return code;
 }
 

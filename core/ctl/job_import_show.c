@@ -20,6 +20,22 @@ const char *import_fate_word(enum import_fate fate, bool would)
     return would ? would_words[fate] : fate_words[fate];
 }
 
+static bool gets_ping_url(const struct import_item *item)
+{
+    return item->gets_ping_url && (item->fate == FATE_CREATE || item->fate == FATE_REPLACE);
+}
+
+static void append_ping_url(struct buffer *out, const struct import_item *item)
+{
+    if (!gets_ping_url(item))
+        return;
+    buffer_append_string(out, ", with a new ping URL");
+    if (item->new_ping_url == NULL)
+        return;
+    buffer_append_string(out, ": ");
+    text_append_safe(out, item->new_ping_url, strlen(item->new_ping_url), TEXT_ONE_LINE);
+}
+
 static void append_item(struct import *import, size_t at)
 {
     struct buffer *out = &import->invocation->out;
@@ -36,6 +52,7 @@ static void append_item(struct import *import, size_t at)
     } else {
         text_append_safe(out, job->label, strlen(job->label), TEXT_ONE_LINE);
         buffer_appendf(out, ": %s", import_fate_word(fate, import->would));
+        append_ping_url(out, &import->items[at]);
     }
     buffer_append_char(out, '\n');
 }
@@ -69,13 +86,14 @@ static bool add_row(cJSON *rows, const struct import *import, size_t at)
 {
     const struct manifest_item *job = &import->manifest.items[at];
     cJSON *row = cJSON_CreateObject();
+    const char *url = gets_ping_url(&import->items[at]) ? import->items[at].new_ping_url : NULL;
     uint32_t line = yaml_line_of(job->json);
     bool done =
         row != NULL && cJSON_AddStringToObject(row, "name", member_string(job->json, "name")) != NULL &&
         cJSON_AddStringToObject(row, "file", job->file) != NULL &&
         (line > 0 ? cJSON_AddNumberToObject(row, "line", line) : cJSON_AddNullToObject(row, "line")) != NULL &&
         cJSON_AddStringToObject(row, "result", import_fate_word(import->items[at].fate, import->would)) != NULL &&
-        cJSON_AddItemToArray(rows, row);
+        (url == NULL || cJSON_AddStringToObject(row, "ping_url", url) != NULL) && cJSON_AddItemToArray(rows, row);
     if (!done)
         cJSON_Delete(row);
     return done;
@@ -143,6 +161,16 @@ static void append_sum(const struct import *import, const size_t counts[FATE_COU
     buffer_append_char(out, '\n');
 }
 
+static void tell_of_ping_urls(const struct import *import)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < import->manifest.count; i++)
+        count += gets_ping_url(&import->items[i]);
+    if (count > 0)
+        complain(NULL, "%zu job%s %s a new ping URL; give it to each sender of pings", count, count == 1 ? "" : "s",
+                 import->would ? "would get" : "got");
+}
+
 int import_show_end(struct import *import)
 {
     size_t counts[FATE_COUNT], count = import->manifest.count;
@@ -155,11 +183,13 @@ int import_show_end(struct import *import)
     else if (counts[FATE_NOT_DONE] > 0)
         complain(NULL, "%zu %s were not processed; run the same command again: what exists already counts as unchanged",
                  counts[FATE_NOT_DONE], mixed ? "items" : "jobs");
+    if (dry_run || !import->would)
+        tell_of_ping_urls(import);
     if (!is_text(import))
         return show_document(import);
     for (size_t i = 0; i < import->manifest.count && dry_run; i++)
         append_item(import, i);
-    if (import->invocation->format == FORMAT_TABLE && (dry_run || !import->would))
+    if (import->invocation->format == FORMAT_TABLE && count > 0 && (dry_run || !import->would))
         append_sum(import, counts, import->would, &import->invocation->out);
     return EXIT_CODE_OK;
 }

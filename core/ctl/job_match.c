@@ -7,10 +7,10 @@
 /* The server shows this instead of a secret. */
 static const char mask[] = "********";
 
-static const char *const runtime_members[] = {"id",          "version",  "created_at",      "updated_at", "updated_by",
-                                              "next_run",    "last_run", "last_status",     "running",    "held",
-                                              "warnings",    "ping_url", "disabled_reason", "state",      "holders",
-                                              "quarantined", NULL};
+static const char *const runtime_members[] = {
+    "id",      "version", "created_at", "updated_at", "updated_by",      "next_run", "last_run", "last_status",
+    "running", "held",    "warnings",   "ping_url",   "disabled_reason", "state",    "holders",  "quarantined",
+    "health",  "join",    "waiters",    NULL};
 
 /* Free text, where stars are normal text. */
 static const char *const text_members[] = {"name", "description", "tags", "held", NULL};

@@ -100,8 +100,8 @@ static enum status add_envelope(struct manifest *manifest, const char *file, con
             continue;
         if (kind == KIND_IN_FILES)
             return error_set(err, STATUS_MALFORMED,
-                             "%s: unexpected key \"%s\" beside lists of jobs, calendars, locks, variables or notifiers", place,
-                             member->string);
+                             "%s: unexpected key \"%s\" beside lists of jobs, calendars, locks, variables or notifiers",
+                             place, member->string);
         if (!cJSON_IsArray(member) && !cJSON_IsNull(member)) /* "locks:" without members is null in YAML */
             return error_set(err, STATUS_MALFORMED, "%s: \"%s\" is a list of %s", place, member->string,
                              kinds[kind].list);
@@ -206,7 +206,8 @@ enum status manifest_add(struct manifest *manifest, const char *text, size_t siz
         if (status != STATUS_OK)
             return status;
     }
-    return manifest->count > before
+    const bool has_list = cJSON_IsArray(cJSON_GetObjectItemCaseSensitive(documents->child, "jobs"));
+    return manifest->count > before || (has_list && manifest->may_be_empty)
                ? STATUS_OK
                : error_set(err, STATUS_MALFORMED, "%s: there is no %s in it", label, kinds[manifest->plain].noun);
 }
@@ -289,13 +290,12 @@ static enum status index_names(struct manifest *manifest, struct error *err)
         if (map_put(names, name, strlen(name), item, NULL) != STATUS_OK)
             return no_memory(err);
     }
-    return manifest_sort(manifest, err);
+    return manifest_sort(manifest, NULL, NULL, err);
 }
 
-enum status manifest_read(const struct arguments *arguments, enum kind plain, bool names, struct manifest *ret,
-                          struct error *err)
+static enum status read_files(const struct arguments *arguments, struct manifest manifest, bool names,
+                              struct manifest *ret, struct error *err)
 {
-    struct manifest manifest = {.plain = plain};
     size_t cursor = 0;
     const char *file;
     enum status status = STATUS_OK;
@@ -308,6 +308,17 @@ enum status manifest_read(const struct arguments *arguments, enum kind plain, bo
     else
         manifest_deinit(&manifest);
     return status;
+}
+
+enum status manifest_read(const struct arguments *arguments, enum kind plain, bool names, struct manifest *ret,
+                          struct error *err)
+{
+    return read_files(arguments, (struct manifest){.plain = plain}, names, ret, err);
+}
+
+enum status manifest_read_export(const struct arguments *arguments, struct manifest *ret, struct error *err)
+{
+    return read_files(arguments, (struct manifest){.plain = KIND_JOB, .may_be_empty = true}, true, ret, err);
 }
 
 void manifest_deinit(struct manifest *manifest)

@@ -21,6 +21,8 @@ struct manifest_item {
     char label[MANIFEST_LABEL_SIZE]; /* `jobs.yaml:12: job "x"`, for messages */
     /* The server does not have it yet, so it refuses a reference to it. The caller sets this during a dry run. */
     bool is_coming;
+    bool is_changing; /* the same if the server has another version of it */
+    bool has_cycle;   /* a job in or below a cycle of depends_on, after the files were applied */
 };
 
 struct manifest {
@@ -29,6 +31,7 @@ struct manifest {
     struct manifest_item *items;
     size_t count;
     struct map names[KIND_IN_FILES]; /* name: item; filled by manifest_read with `names` */
+    bool may_be_empty;               /* a file may have `jobs: []` alone */
     const char *input;               /* set if a file was named "-", because standard input can be read only once */
 };
 
@@ -38,19 +41,32 @@ struct manifest {
  * to. */
 must_use enum status manifest_read(const struct arguments *arguments, enum kind plain, bool names, struct manifest *ret,
                                    struct error *err);
+/* The same for jobs with `names`, but the export of a cluster without jobs is no error. */
+must_use enum status manifest_read_export(const struct arguments *arguments, struct manifest *ret, struct error *err);
 void manifest_deinit(struct manifest *manifest); /* accepts a zeroed one */
 
 /* Appends the items of a text, as if it were one file with this name. */
 must_use enum status manifest_add(struct manifest *manifest, const char *text, size_t size, const char *label,
                                   struct error *err);
 
-/* manifest_order.c: puts each item after those that it refers to. Needs `names`. NO_MEMORY. */
-must_use enum status manifest_sort(struct manifest *manifest, struct error *err);
-bool manifest_refers_to_coming(const struct manifest *manifest, const struct manifest_item *item);
-/* A copy of the item without its references to those that are still to come, for a dry run; NULL: it has none. Free it.
+/* --- manifest_order.c --- */
+
+/* Returns a job that stands in no file, which the caller frees; NULL: there is none. */
+typedef cJSON *(*manifest_lookup)(void *arg, const char *name);
+/* Puts each item after those that it refers to, also through the jobs of `lookup` (may be NULL). Needs `names`.
  * NO_MEMORY. */
+must_use enum status manifest_sort(struct manifest *manifest, manifest_lookup lookup, void *arg, struct error *err);
+
+/* References that the server cannot judge in a dry run. */
+enum manifest_cut {
+    MANIFEST_CUT_COMING = 1,   /* to items that are still to come */
+    MANIFEST_CUT_CHANGING = 2, /* to calendars that are still to change */
+    MANIFEST_CUT_PARENTS = 4,  /* all of depends_on */
+};
+bool manifest_refers_to(const struct manifest *manifest, const struct manifest_item *item, unsigned cuts);
+/* A copy of the item without these references; NULL: it has none. Free it. NO_MEMORY. */
 must_use enum status manifest_cut_references(const struct manifest *manifest, const struct manifest_item *item,
-                                             cJSON **ret, struct error *err);
+                                             unsigned cuts, cJSON **ret, struct error *err);
 /* Deletes the warnings of a dry run about variables that are still to come. `warnings` may be NULL. */
 void manifest_drop_warnings(const struct manifest *manifest, cJSON *warnings);
 /* Puts the references of the item, as the file has them, into `stored`, the server's answer for such a copy. False: out

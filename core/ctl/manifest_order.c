@@ -2,6 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/job_file.h"
+#include "base/job_graph.h"
 #include "ctl/manifest.h"
 #include "ctl/show.h"
 
@@ -18,12 +20,6 @@ static enum status no_memory(struct error *err)
     return error_set(err, STATUS_NO_MEMORY, "out of memory");
 }
 
-/* depends_on has names, and objects with a name in `job`. */
-static const char *name_in(const cJSON *reference)
-{
-    return cJSON_IsString(reference) ? reference->valuestring : member_string(reference, "job");
-}
-
 static struct manifest_item *find(const struct manifest *manifest, enum kind kind, const char *name)
 {
     return name != NULL ? map_get(&manifest->names[kind], name, strlen(name)) : NULL;
@@ -31,62 +27,58 @@ static struct manifest_item *find(const struct manifest *manifest, enum kind kin
 
 /* --- order --- */
 
-struct visit {
-    size_t item;
-    const cJSON *next; /* of its depends_on */
-};
-
-struct sorting {
-    struct visit *stack;
-    bool *seen; /* for each item */
-    struct manifest_item *sorted;
-    size_t depth, count;
-};
-
-static void enter(const struct manifest *manifest, struct sorting *sorting, size_t at)
+static bool define(struct job_graph *graph, const char *name, const cJSON *job)
 {
-    const cJSON *parents = cJSON_GetObjectItemCaseSensitive(manifest->items[at].json, "depends_on");
-    sorting->seen[at] = true;
-    sorting->stack[sorting->depth++] = (struct visit){at, cJSON_IsArray(parents) ? parents->child : NULL};
+    return job_graph_define(graph, name, cJSON_GetObjectItemCaseSensitive(job, "depends_on")) != NULL;
 }
 
-/* Appends the job after all that it depends on. A cycle is left to the server, which names its path. */
-static void place(const struct manifest *manifest, struct sorting *sorting, size_t at)
+static bool build_graph(const struct manifest *manifest, manifest_lookup lookup, void *arg, struct job_graph *graph)
 {
-    enter(manifest, sorting, at);
-    while (sorting->depth > 0) {
-        struct visit *visit = &sorting->stack[sorting->depth - 1];
-        if (visit->next == NULL) {
-            sorting->sorted[sorting->count++] = manifest->items[visit->item];
-            sorting->depth--;
+    bool done = true;
+    for (size_t i = 0; i < manifest->count && done; i++)
+        if (manifest->items[i].kind == KIND_JOB)
+            done = define(graph, member_string(manifest->items[i].json, "name"), manifest->items[i].json);
+    for (const struct job_node *node = graph->first; node != NULL && lookup != NULL && done; node = node->next) {
+        if (node->is_defined)
             continue;
-        }
-        const char *name = name_in(visit->next);
-        const struct manifest_item *parent = find(manifest, KIND_JOB, name);
-        visit->next = visit->next->next;
-        if (parent != NULL && !sorting->seen[parent - manifest->items])
-            enter(manifest, sorting, (size_t)(parent - manifest->items));
+        cJSON *job = lookup(arg, node->name);
+        done = define(graph, node->name, job);
+        cJSON_Delete(job);
+    }
+    return done;
+}
+
+/* A cycle is left to the server, which names its path. */
+static void copy_sorted(const struct manifest *manifest, struct job_graph *graph, struct manifest_item *out)
+{
+    for (enum kind kind = 0; kind < KIND_JOB; kind++)
+        for (size_t i = 0; i < manifest->count; i++)
+            if (manifest->items[i].kind == kind)
+                *out++ = manifest->items[i];
+    for (const struct job_node *node = job_graph_sort(graph); node != NULL; node = node->next_sorted) {
+        const struct manifest_item *item = find(manifest, KIND_JOB, node->name);
+        if (item == NULL)
+            continue;
+        *out = *item;
+        out++->has_cycle = node->has_cycle;
     }
 }
 
-enum status manifest_sort(struct manifest *manifest, struct error *err)
+enum status manifest_sort(struct manifest *manifest, manifest_lookup lookup, void *arg, struct error *err)
 {
-    struct sorting sorting = {.stack = calloc(manifest->count + 1, sizeof *sorting.stack),
-                              .seen = calloc(manifest->count + 1, sizeof *sorting.seen),
-                              .sorted = calloc(manifest->count + 1, sizeof *sorting.sorted)};
-    bool done = sorting.stack != NULL && sorting.seen != NULL && sorting.sorted != NULL;
-    for (enum kind kind = 0; kind < KIND_IN_FILES && done; kind++)
-        for (size_t i = 0; i < manifest->count; i++)
-            if (manifest->items[i].kind == kind && !sorting.seen[i])
-                place(manifest, &sorting, i);
-    free(sorting.stack);
-    free(sorting.seen);
+    struct manifest_item *sorted = calloc(manifest->count + 1, sizeof *sorted);
+    struct job_graph graph;
+    job_graph_init(&graph);
+    const bool done = sorted != NULL && build_graph(manifest, lookup, arg, &graph);
+    if (done)
+        copy_sorted(manifest, &graph, sorted);
+    job_graph_deinit(&graph);
     if (!done) {
-        free(sorting.sorted);
+        free(sorted);
         return no_memory(err);
     }
     free(manifest->items);
-    manifest->items = sorting.sorted;
+    manifest->items = sorted;
     for (size_t i = 0; i < manifest->count; i++) {
         struct manifest_item *item = &manifest->items[i];
         const char *name = member_string(item->json, "name");
@@ -96,64 +88,80 @@ enum status manifest_sort(struct manifest *manifest, struct error *err)
     return STATUS_OK;
 }
 
-/* --- references to items that are still to come --- */
+/* --- references that the server cannot judge in a dry run --- */
 
-static bool is_coming(const struct manifest *manifest, enum kind kind, const cJSON *reference)
+struct cutting {
+    const struct manifest *manifest;
+    enum kind kind; /* that the references name */
+    unsigned cuts;
+};
+
+static bool is_cut(const void *arg, const char *name)
 {
-    const struct manifest_item *item = find(manifest, kind, name_in(reference));
-    return item != NULL && item->is_coming;
+    const struct cutting *cutting = arg;
+    const struct manifest_item *item = find(cutting->manifest, cutting->kind, name);
+    if ((cutting->cuts & MANIFEST_CUT_PARENTS) != 0 && cutting->kind == KIND_JOB)
+        return true;
+    if (item == NULL)
+        return false;
+    return ((cutting->cuts & MANIFEST_CUT_COMING) != 0 && item->is_coming) ||
+           ((cutting->cuts & MANIFEST_CUT_CHANGING) != 0 && item->is_changing && item->kind == KIND_CALENDAR);
 }
 
-bool manifest_refers_to_coming(const struct manifest *manifest, const struct manifest_item *item)
+bool manifest_refers_to(const struct manifest *manifest, const struct manifest_item *item, unsigned cuts)
 {
-    const cJSON *reference;
-    for (int i = 0; i < REFERENCE_COUNT; i++)
-        cJSON_ArrayForEach(reference, cJSON_GetObjectItemCaseSensitive(item->json, references[i].member))
-            if (is_coming(manifest, references[i].kind, reference))
+    for (int i = 0; i < REFERENCE_COUNT && item->kind == KIND_JOB; i++) {
+        const struct cutting cutting = {manifest, references[i].kind, cuts};
+        const cJSON *reference, *member = cJSON_GetObjectItemCaseSensitive(item->json, references[i].member);
+        JOB_FILE_EACH_REFERENCE(reference, member)
+            if (is_cut(&cutting, job_file_reference_name(reference)))
                 return true;
+    }
     return false;
 }
 
-static void cut(const struct manifest *manifest, int reference, cJSON *job)
-{
-    cJSON *list = cJSON_GetObjectItemCaseSensitive(job, references[reference].member);
-    for (cJSON *at = cJSON_IsArray(list) ? list->child : NULL, *next; at != NULL; at = next) {
-        next = at->next;
-        if (is_coming(manifest, references[reference].kind, at))
-            cJSON_Delete(cJSON_DetachItemViaPointer(list, at));
-    }
-    if (cJSON_IsArray(list) && list->child == NULL)
-        cJSON_DeleteItemFromObjectCaseSensitive(job, references[reference].member);
-}
-
-enum status manifest_cut_references(const struct manifest *manifest, const struct manifest_item *item, cJSON **ret,
-                                    struct error *err)
+enum status manifest_cut_references(const struct manifest *manifest, const struct manifest_item *item, unsigned cuts,
+                                    cJSON **ret, struct error *err)
 {
     *ret = NULL;
-    if (!manifest_refers_to_coming(manifest, item))
+    if (!manifest_refers_to(manifest, item, cuts))
         return STATUS_OK;
-    *ret = cJSON_Duplicate(item->json, true);
-    if (*ret == NULL)
-        return no_memory(err);
-    for (int i = 0; i < REFERENCE_COUNT; i++)
-        cut(manifest, i, *ret);
-    return STATUS_OK;
+    cJSON *job = cJSON_Duplicate(item->json, true);
+    bool done = job != NULL, is_changed = false;
+    for (int i = 0; i < REFERENCE_COUNT && done; i++)
+        done = job_file_cut(job, references[i].member, is_cut, &(struct cutting){manifest, references[i].kind, cuts},
+                            &is_changed);
+    if (done && is_changed)
+        *ret = job;
+    else
+        cJSON_Delete(job);
+    return done ? STATUS_OK : no_memory(err);
+}
+
+/* The server stores a single reference as a list. */
+static bool restore_member(const cJSON *written, cJSON *stored)
+{
+    cJSON_DeleteItemFromObjectCaseSensitive(stored, written->string);
+    cJSON *list = cJSON_AddArrayToObject(stored, written->string);
+    const cJSON *reference;
+    bool done = list != NULL;
+    JOB_FILE_EACH_REFERENCE(reference, written)
+        done = done && cJSON_AddItemToArray(list, cJSON_Duplicate(reference, true));
+    return done;
 }
 
 bool manifest_restore_references(const struct manifest_item *item, cJSON *stored)
 {
+    const char *match = member_string(item->json, "depends_match");
     for (int i = 0; i < REFERENCE_COUNT; i++) {
         const cJSON *written = cJSON_GetObjectItemCaseSensitive(item->json, references[i].member);
-        if (!cJSON_IsArray(written))
-            continue;
-        cJSON *copy = cJSON_Duplicate(written, true);
-        cJSON_DeleteItemFromObjectCaseSensitive(stored, references[i].member);
-        if (copy == NULL || !cJSON_AddItemToObject(stored, references[i].member, copy)) {
-            cJSON_Delete(copy);
+        if (written != NULL && (cJSON_IsString(written) || written->child != NULL) && !restore_member(written, stored))
             return false;
-        }
     }
-    return true;
+    /* The server has dropped it with the last parent. */
+    const bool lacks_match = match != NULL && strcmp(match, "any") == 0 && cJSON_HasObjectItem(stored, "depends_on") &&
+                             !cJSON_HasObjectItem(stored, "depends_match");
+    return !lacks_match || cJSON_AddStringToObject(stored, "depends_match", match) != NULL;
 }
 
 void manifest_drop_warnings(const struct manifest *manifest, cJSON *warnings)

@@ -13,7 +13,7 @@ from harness import DEADLINE_S, LocalServer, Node
 from members import Cluster
 
 RUNTIME = {"id", "version", "created_at", "updated_at", "updated_by", "next_run", "last_run", "last_status", "running", "held",
-           "disabled_reason", "quarantined", "ping_url"}
+           "disabled_reason", "quarantined", "ping_url", "health", "join"}
 MASK = "********"
 SCHEDULES = ["*/5 * * * *", "15 */2 9-17 * * MON-FRI", "0 0 L * *", "0 12 15W * *", "0 9 * * 1#2", "@hourly", "@daily", "@every 90s",
              "@at 2099-01-01T00:00:00Z", "@manually", ["@daily", "0 9 * * 1-5"], ["@every 1h30m", "@at 2099-06-01T12:00:00Z"]]
@@ -98,7 +98,9 @@ class RoundTrip(TransferCase):
 
     def test_no_jobs(self):
         self.assertEqual(self.ctl("job", "export"), ("jobs: []\n", "chronosctl: there are no jobs to export\n"))
-        self.assertIn("there is no job in it", self.err("job", "import", "-f", "-", stdin="jobs: []\n", code=USAGE))
+        self.assertEqual(self.err("job", "import", "-f", "-", stdin="jobs: []\n"), "chronosctl: there are no jobs to import\n")
+        for command, text in (("import", ""), ("import", "[]"), ("apply", "jobs: []\n")):
+            self.assertIn("there is no job in it", self.err("job", command, "-f", "-", stdin=text, code=USAGE))
 
     def test_where_an_export_can_be_written(self):
         self.node.create(name="a", schedule="@daily", command="true")

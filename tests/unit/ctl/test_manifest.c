@@ -207,10 +207,10 @@ static void test_references_to_what_is_coming_are_cut(void **state)
     (void)state;
     read_mixed(mixed, &manifest);
     struct manifest_item *job = &manifest.items[5];
-    assert_int_equal(manifest_cut_references(&manifest, job, &rest, &err), STATUS_OK);
+    assert_int_equal(manifest_cut_references(&manifest, job, MANIFEST_CUT_COMING, &rest, &err), STATUS_OK);
     assert_null(rest);
     manifest.items[0].is_coming = manifest.items[3].is_coming = true; /* holidays and a */
-    assert_int_equal(manifest_cut_references(&manifest, job, &rest, &err), STATUS_OK);
+    assert_int_equal(manifest_cut_references(&manifest, job, MANIFEST_CUT_COMING, &rest, &err), STATUS_OK);
     buffer_init(&out, 1 << 16);
     json_print(&out, rest);
     assert_string_equal(out.data, "{\"name\":\"c\",\"depends_on\":[\"b\",\"other\"]}");
