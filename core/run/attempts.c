@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "run/progress.h"
 
 /* A token has a generation, which always increases, and the index in the table, so it never repeats. */
 enum { SLOT_BITS = 20, FIRST_CAPACITY = 64, NS_PER_MS = 1000000 };
@@ -43,6 +44,7 @@ static void free_attempt(struct attempt *attempt)
     buffer_deinit(&attempt->variables);
     buffer_deinit(&attempt->found);
     free(attempt->context);
+    free(attempt->progress);
     free(attempt);
 }
 
@@ -93,6 +95,13 @@ static bool copy_text(struct bytes text, char **ret, size_t *ret_size)
     return *ret != NULL;
 }
 
+/* False: out of memory. */
+static bool copy_progress(const struct open_run *run, char **ret)
+{
+    struct bytes progress = run_progress_find(run);
+    return progress.size == 0 || (*ret = strndup(progress.data, progress.size)) != NULL;
+}
+
 static struct attempt *copy_run(const struct open_run *run)
 {
     struct attempt *attempt = calloc(1, sizeof *attempt);
@@ -107,7 +116,8 @@ static struct attempt *copy_run(const struct open_run *run)
     attempt->scheduled_ms = run->scheduled_ms;
     memcpy(attempt->job_name, run->job_name, sizeof attempt->job_name);
     if (copy_text(run->overrides, &attempt->overrides, &attempt->overrides_size) &&
-        copy_text(run->extras.context, &attempt->context, &attempt->context_size))
+        copy_text(run->extras.context, &attempt->context, &attempt->context_size) &&
+        copy_progress(run, &attempt->progress))
         return attempt;
     free_attempt(attempt);
     return NULL;

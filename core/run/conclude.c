@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "run/progress.h"
 #include "run/run_internal.h"
 
 /* --- shared steps --- */
@@ -161,9 +162,10 @@ static void judge(struct attempt *attempt)
     if (report->outcome == RUN_SUCCESS)
         return;
     if (attempt->cancel == REASON_TIMEOUT) {
-        char text[DURATION_TEXT_SIZE], error[DURATION_TEXT_SIZE + 48];
+        char text[DURATION_TEXT_SIZE], error[ERROR_TEXT_SIZE + DURATION_TEXT_SIZE + 48];
         duration_format(attempt->timeout_ms, text);
-        (void)snprintf(error, sizeof error, "timed out after %s (timeout of the job)", text);
+        (void)snprintf(error, sizeof error, "%.*stimed out after %s (timeout of the job)",
+                       (int)run_progress_size(attempt->message), attempt->message, text);
         report->outcome = RUN_TIMEOUT;
         report->reason = REASON_TIMEOUT;
         set_error(attempt, error);

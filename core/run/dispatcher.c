@@ -13,6 +13,7 @@
 #include "plugin/thread.h"
 #include "run/crash_notes.h"
 #include "run/params.h"
+#include "run/progress.h"
 #include "run/reattach.h"
 
 /* The end of an isolated plugin has the deadline of the call, and some time to collect its processes. */
@@ -123,6 +124,8 @@ static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
     struct run_message message;
     struct error err;
     enum status status = run_message_init(&message, attempt, &err);
+    if (status == STATUS_OK)
+        status = run_progress_add(&message, attempt, &err);
     if (status == STATUS_OK)
         status = run_params(dispatcher->config.component, attempt, dispatcher->config.keys, &params, &err);
     if (status != STATUS_OK && attempt->is_found) {

@@ -77,10 +77,14 @@ static void list_remove(struct engine *e, struct transfer *t)
 /* ---- The thread ---- */
 
 /* Every run completes here. */
-static void complete(struct engine *e, struct transfer *t, const struct chronos_result *result)
+static void complete(struct engine *e, struct transfer *t, struct chronos_result *result)
 {
     const struct chronos_host *host = e->settings.host;
+    char message[PROGRESS_MESSAGE_SIZE];
 
+    if (t->job.progress != NULL) {
+        progress_report(t->job.progress, result, message);
+    }
     (void)pthread_mutex_lock(&e->lock);
     list_remove(e, t);
     e->cancelled -= t->cancel_posted ? 1 : 0;

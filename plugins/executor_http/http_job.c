@@ -174,6 +174,44 @@ static enum form form_of(const struct job_view *view)
     return is_default ? FORM_JSON : view->form;
 }
 
+bool http_job_next_body(struct http_job *job)
+{
+    size_t next = progress_find(job->progress, PART_OPEN, job->part);
+
+    if (next == job->progress->count) {
+        return false;
+    }
+    for (; job->part < next; job->part++) {
+        job->body += job->body_size + 1;
+        job->body_size = strlen(job->body);
+    }
+    return true;
+}
+
+/* Of several bodies of a form, skips those that earlier attempts have sent. */
+static int32_t resume(struct http_job *job, const struct chronos_run *run, struct chronos_error *err)
+{
+    size_t count = 0;
+
+    for (size_t at = 0; at < job->bodies_size; at += strlen(job->bodies + at) + 1) {
+        count++;
+    }
+    if (count <= 1) {
+        return CHRONOS_OK;
+    }
+    if (count > PROGRESS_PARTS_MAX) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "the message needs %zu requests; the limit is %d", count,
+                            PROGRESS_PARTS_MAX);
+    }
+    job->progress = malloc(sizeof(*job->progress));
+    if (job->progress == NULL) {
+        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a request");
+    }
+    progress_init(job->progress, run, count);
+    (void)http_job_next_body(job); /* one is open */
+    return CHRONOS_OK;
+}
+
 static int32_t write_body(struct http_job *job, const struct job_view *view, struct chronos_error *err)
 {
     enum form form = form_of(view);
@@ -188,19 +226,7 @@ static int32_t write_body(struct http_job *job, const struct job_view *view, str
     }
     job->body = job->bodies;
     job->body_size = form != FORM_NONE && job->body != NULL ? strlen(job->body) : job->bodies_size;
-    return status;
-}
-
-bool http_job_next_body(struct http_job *job)
-{
-    char *next = job->body == NULL ? NULL : job->body + job->body_size + 1;
-
-    if (next == NULL || next >= job->bodies + job->bodies_size) {
-        return false;
-    }
-    job->body = next;
-    job->body_size = strlen(next);
-    return true;
+    return status == CHRONOS_OK && form != FORM_NONE ? resume(job, view->run, err) : status;
 }
 
 /* Replaces the placeholders in the URL, and makes the body. */
@@ -289,6 +315,7 @@ void http_job_deinit(struct http_job *job)
 {
     free(job->url);
     free(job->bodies);
+    free(job->progress);
     free_headers(job->headers);
     free_headers(job->foreign_headers);
     free(job->username);

@@ -7,6 +7,7 @@
 #include <chronos/plugin.h>
 #include <curl/curl.h>
 
+#include "../progress.h"
 #include "assertions.h"
 #include "form.h"
 #include "status_set.h"
@@ -20,10 +21,12 @@ struct http_job {
     char *url;
     char origin[ORIGIN_SIZE]; /* "https://host:443", for messages: paths and queries may contain secrets */
     enum http_method method;
-    char *body; /* of the request, or of the first of several; NULL: none */
+    char *body; /* of the current request; NULL: none */
     size_t body_size;
     char *bodies; /* all of them; several are each followed by a NUL */
     size_t bodies_size;
+    struct progress *progress; /* of several bodies; NULL: there is at most one */
+    size_t part;               /* the index of `body` among them */
     /* `headers` go to the job's own origin. `foreign_headers` go to another origin after a redirect: without the job's
      * headers and credentials. */
     struct curl_slist *headers, *foreign_headers;
@@ -49,7 +52,7 @@ int32_t http_job_init(struct http_job *job, const struct chronos_run *run, struc
 bool http_job_origin(const struct chronos_run *run, char ret[ORIGIN_SIZE]);
 void http_job_deinit(struct http_job *job); /* accepts a zeroed one */
 
-/* Moves on to the next body. False: that was the last one. */
+/* Moves on to the first body from the current one that is still to be sent. False: there is none. */
 bool http_job_next_body(struct http_job *job);
 
 const char *http_method_name(enum http_method method);

@@ -12,6 +12,7 @@
 #include "signature.h"
 
 enum {
+    STATUS_BAD_REQUEST = 400,
     KEEPALIVE_S = 60,     /* detects a receiver that is gone, and keeps a firewall from dropping a long request */
     DRAIN_BYTES = 8 << 20 /* read beyond the output limit, so that the connection can be reused */
 };
@@ -458,6 +459,28 @@ static bool redirect(struct transfer *t, long status, char *message)
 
 /* ---- End of a hop ---- */
 
+/* True: another request of the message follows. The answer 400 is about one event, and must not hold up the others. */
+static bool finish_part(struct transfer *t, struct chronos_result *result, char message[MESSAGE_SIZE])
+{
+    bool is_delivered = result->outcome == CHRONOS_OUTCOME_SUCCESS;
+
+    if (!is_delivered && result->status_code != STATUS_BAD_REQUEST) {
+        return false;
+    }
+    t->job.progress->parts[t->job.part] = is_delivered ? PART_DELIVERED : PART_REFUSED;
+    if (http_job_next_body(&t->job)) {
+        return true;
+    }
+    if (progress_has(t->job.progress, PART_REFUSED)) {
+        result->status_code = STATUS_BAD_REQUEST;
+        result->outcome = CHRONOS_OUTCOME_FAILED;
+        result->message = message;
+        (void)snprintf(message, MESSAGE_SIZE, "%s %s answered %d", http_method_name(t->method), t->origin,
+                       STATUS_BAD_REQUEST);
+    }
+    return false;
+}
+
 bool transfer_finish(struct transfer *t, CURLcode code, struct chronos_result *result, char message[MESSAGE_SIZE])
 {
     long status = status_of(t);
@@ -473,7 +496,7 @@ bool transfer_finish(struct transfer *t, CURLcode code, struct chronos_result *r
     if (!will_redirect(t, status)) {
         outcome_of_status(t, status, result, message);
         outcome_of_content(t, status, result, message);
-        return result->outcome == CHRONOS_OUTCOME_SUCCESS && http_job_next_body(&t->job);
+        return t->job.progress != NULL && finish_part(t, result, message);
     }
     if (!redirect(t, status, message)) {
         result->outcome = CHRONOS_OUTCOME_FAILED;

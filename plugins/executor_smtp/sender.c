@@ -10,6 +10,7 @@
 
 #include "../curl_multi.h"
 #include "../plugin_thread.h"
+#include "recipients.h"
 
 enum {
     POLL_MS = 60000,
@@ -33,6 +34,7 @@ struct transfer {
     size_t sent;              /* bytes of the mail */
     char refusal[REPLY_SIZE]; /* the server's answer that ended the mail; "": none */
     char error[CURL_ERROR_SIZE];
+    struct recipients recipients;
 };
 
 struct sender {
@@ -74,6 +76,7 @@ static size_t on_reply(char *line, size_t one, size_t size, void *arg)
 
     (void)one; /* always 1 */
     (void)host->ops->output(host, t->token, CHRONOS_STREAM_STDOUT, line, size);
+    recipients_note_reply(&t->recipients, line, size);
     if (is_refusal && t->refusal[0] == '\0') { /* further ones follow from the first */
         size_t kept = size < sizeof(t->refusal) - 1 ? size : sizeof(t->refusal) - 1;
         memcpy(t->refusal, line, kept);
@@ -82,6 +85,18 @@ static size_t on_reply(char *line, size_t one, size_t size, void *arg)
         t->refusal[0] = '\0';
     }
     return size;
+}
+
+/* libcurl has no other way to tell which command an answer belongs to. */
+static int on_debug(CURL *easy, curl_infotype type, char *data, size_t size, void *arg)
+{
+    struct transfer *t = arg;
+
+    (void)easy;
+    if (type == CURLINFO_HEADER_OUT) {
+        recipients_note_command(&t->recipients, &t->job, data, size);
+    }
+    return 0;
 }
 
 static bool is_unwanted(struct transfer *t)
@@ -145,7 +160,7 @@ static bool set_mail(struct transfer *t)
     bool ok = true;
 
     SET(CURLOPT_MAIL_FROM, t->job.from);
-    SET(CURLOPT_MAIL_RCPT, t->job.to);
+    SET(CURLOPT_MAIL_RCPT, t->job.recipients);
 #if LIBCURL_VERSION_NUM >= 0x080200
     SET(CURLOPT_MAIL_RCPT_ALLOWFAILS, 1L);
 #elif LIBCURL_VERSION_NUM >= 0x074500
@@ -157,6 +172,9 @@ static bool set_mail(struct transfer *t)
     SET(CURLOPT_READDATA, t);
     SET(CURLOPT_HEADERFUNCTION, on_reply);
     SET(CURLOPT_HEADERDATA, t);
+    SET(CURLOPT_DEBUGFUNCTION, on_debug);
+    SET(CURLOPT_DEBUGDATA, t);
+    SET(CURLOPT_VERBOSE, 1L); /* calls on_debug, and prints nothing */
     SET(CURLOPT_NOPROGRESS, 0L);
     SET(CURLOPT_XFERINFOFUNCTION, on_progress);
     SET(CURLOPT_XFERINFODATA, t);
@@ -183,7 +201,9 @@ static void complete(struct transfer *t, int32_t outcome, const char *message)
     struct chronos_result result = {
         .struct_size = sizeof(result), .outcome = outcome, .exit_code = -1, .message = message};
     struct transfer **at = &s->first;
+    char with_progress[PROGRESS_MESSAGE_SIZE];
 
+    progress_report(&t->job.progress, &result, with_progress);
     (void)pthread_mutex_lock(&s->lock);
     while (*at != t) {
         at = &(*at)->next;
@@ -219,8 +239,10 @@ static void end(struct transfer *t, CURLcode code)
     char message[MESSAGE_SIZE];
     bool is_refusal = t->refusal[0] != '\0';
 
+    recipients_settle(&t->recipients, &t->job.progress, code == CURLE_OK);
     if (code == CURLE_OK) {
-        complete(t, CHRONOS_OUTCOME_SUCCESS, NULL);
+        bool is_missing = recipients_name_missing(&t->recipients, &t->job, message, sizeof(message));
+        complete(t, is_missing ? CHRONOS_OUTCOME_FAILED : CHRONOS_OUTCOME_SUCCESS, is_missing ? message : NULL);
         return;
     }
     if (code == CURLE_ABORTED_BY_CALLBACK) {

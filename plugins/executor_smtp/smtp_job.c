@@ -136,6 +136,28 @@ static bool copy_recipients(struct smtp_job *job, const struct chronos_run *run)
     return true;
 }
 
+/* Leaves out the addresses for which an earlier attempt got a final answer. */
+static bool choose_recipients(struct smtp_job *job, const struct chronos_run *run)
+{
+    size_t count = 0, index = 0;
+
+    for (const struct curl_slist *at = job->to; at != NULL; at = at->next) {
+        count++;
+    }
+    progress_init(&job->progress, run, count); /* the option has a lower limit than PROGRESS_PARTS_MAX */
+    for (const struct curl_slist *at = job->to; at != NULL; at = at->next) {
+        if (job->progress.parts[index++] != PART_OPEN) {
+            continue;
+        }
+        struct curl_slist *longer = curl_slist_append(job->recipients, at->data);
+        if (longer == NULL) {
+            return false;
+        }
+        job->recipients = longer;
+    }
+    return true;
+}
+
 static void set_server(struct smtp_job *job, const struct view *view)
 {
     bool implicit = view->tls != NULL && strcmp(view->tls, "implicit") == 0,
@@ -182,7 +204,7 @@ int32_t smtp_job_init(struct smtp_job *job, const struct chronos_run *run, int64
     set_server(&made, &view);
     if (!text_copy(&made.from, view.from) || !text_copy(&made.user, view.user) ||
         !text_copy(&made.password, view.password) || !text_copy(&made.ca_file, view.ca_file) ||
-        !copy_recipients(&made, run) || !write_mail(&made, run, now_s)) {
+        !copy_recipients(&made, run) || !choose_recipients(&made, run) || !write_mail(&made, run, now_s)) {
         smtp_job_deinit(&made);
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for an e-mail");
     }
@@ -198,5 +220,6 @@ void smtp_job_deinit(struct smtp_job *job)
     free(job->ca_file);
     free(job->mail);
     curl_slist_free_all(job->to);
+    curl_slist_free_all(job->recipients);
     *job = (struct smtp_job){.from = NULL};
 }

@@ -7,6 +7,8 @@
 #include <chronos/plugin.h>
 #include <curl/curl.h>
 
+#include "../progress.h"
+
 enum { SERVER_SIZE = 280 };
 
 struct smtp_job {
@@ -15,6 +17,8 @@ struct smtp_job {
     bool starttls;
     char *from, *user, *password, *ca_file; /* the last three may be NULL */
     struct curl_slist *to;                  /* "<address>" */
+    struct progress progress;               /* a part for each address of `to` */
+    struct curl_slist *recipients;          /* those of `to` whose part is open */
     char *mail;
     size_t mail_size;
 };

@@ -6,6 +6,11 @@
 
 #include "executor.h"
 
+/* An executor that delivers a notification in parts may begin the message of a failed attempt with this text, its own
+ * words for the progress, and "] ". Later attempts get that beginning under the key "progress", also on another node.
+ * Hosts before Chronos 0.3.0 do not pass it on. */
+#define PLUGIN_PROGRESS_PREFIX "[progress: "
+
 /* Number of entries; 0 for a run that is no notification, and with an older host. */
 static inline uint64_t plugin_context_count(const struct chronos_run *run)
 {

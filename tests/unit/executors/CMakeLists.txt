@@ -34,6 +34,8 @@ endif()
 set(container ${PROJECT_SOURCE_DIR}/plugins/executor_container)
 chronos_unit_test(executor_container_frames SOURCES test_container_frames.c ${container}/frames.c)
 target_include_directories(test_executor_container_frames PRIVATE ${container})
+chronos_unit_test(executor_progress SOURCES test_progress.c ${PROJECT_SOURCE_DIR}/plugins/progress.c USES chronos_base chronos_sdk)
+target_include_directories(test_executor_progress PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
 # These get real messages from the runner.
 if(TARGET executor_http AND TARGET executor_smtp AND TARGET chronos_run)
   chronos_unit_test(executor_http_forms SOURCES test_http_forms.c notification.c http_world.c fake_host.c http_server.c

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A mail server on a loopback port, for test_smtp.c: `smtp_server.py FOLDER plain|starttls|implicit`. Prints its port. Writes each
 mail to FOLDER/mail as a reader sees it: envelope, decoded headers, text. Users: ops with the password secret. Refuses the recipient
-nobody@example.com; never answers to slow@example.com."""
+nobody@example.com, and late@example.com the first time; never answers to slow@example.com."""
 import asyncio
 import email
 import email.policy
@@ -20,11 +20,16 @@ folder, mode = pathlib.Path(sys.argv[1]), sys.argv[2]
 
 
 class Handler:
+    has_deferred = False
+
     async def handle_RCPT(self, server, session, envelope, address, options):
         if address == "slow@example.com":
             await asyncio.sleep(3600)
         if address == "nobody@example.com":
             return "550 5.1.1 nobody has no mailbox here"
+        if address == "late@example.com" and not Handler.has_deferred:
+            Handler.has_deferred = True
+            return "450-4.2.0 greylisted\r\n450 4.2.0 try again later"
         envelope.rcpt_tos.append(address)
         return "250 OK"
 

@@ -291,7 +291,7 @@ static void test_link_and_output(void **state)
     expect_text(fake_run(w->host, &job)->out, "\r\n\r\nhttps://c.example/?a&b x\ny");
 }
 
-/* A request that fails ends the run; the next attempt sends all of them again. */
+/* A request that fails ends the run; test_message_parts.py has the next attempt. */
 static void test_pagerduty_failure(void **state)
 {
     struct world *w = *state;
@@ -303,6 +303,22 @@ static void test_pagerduty_failure(void **state)
     assert_int_equal(fake_run(w->host, &job)->result.outcome, CHRONOS_OUTCOME_FAILED);
     assert_int_equal(http_server_requests(w->server), 1);
     run_message_deinit(&message);
+}
+
+/* The job's timeout cancels the request. */
+static void test_pagerduty_cancelled(void **state)
+{
+    static const char *const members[] = {
+        "progress=[progress: delivered 1 of 2] ", "event=failed", "job=a", "event=failed", "job=b", NULL};
+    struct world *w = *state;
+    struct run_message message = message_of("t", members);
+    struct job job = request(w->server, "/hang");
+    job_tell(&job, &message);
+    job_set(&job, "form", "pagerduty");
+    job_set(&job, "routing_key", "R0123456789");
+    uint64_t token = fake_start(w->host, &job);
+    fake_cancel(w->host, token, CHRONOS_CANCEL_TIMEOUT, 0);
+    expect_text(fake_wait(w->host, token)->message, "[progress: delivered 1 of 2] cancelled");
 }
 
 static void test_placeholders(void **state)
@@ -358,6 +374,7 @@ int main(void)
         WITH_WORLD(test_pagerduty_keys),
         WITH_WORLD(test_link_and_output),
         WITH_WORLD(test_refusals),
+        WITH_WORLD(test_pagerduty_cancelled),
         WITH_WORLD(test_pagerduty_failure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

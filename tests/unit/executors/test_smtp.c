@@ -210,14 +210,17 @@ static void test_refusals_of_the_server(void **state)
     (void)state;
     job_tell(&job, &message);
     job_set(&job, "to", "nobody@example.com");
-    expect(send_mail(w, &job, CHRONOS_OUTCOME_SUCCESS)->out,
-           "550 5.1.1 nobody has no mailbox here"); /* the other got it */
+    const struct run_record *r = send_mail(w, &job, CHRONOS_OUTCOME_FAILED);
+    expect(r->message, "[progress: delivered 1 of 2; refused 2] 127.0.0.1:");
+    expect(r->message, "refused the e-mail for <nobody@example.com>: 550 5.1.1 nobody has no mailbox here");
+    assert_int_equal(r->result.retry, CHRONOS_RETRY_NO);
     expect(read_mail(w), "-> ops@example.com\n");
 
     job_tell(&only, &message);
     only.params[only.count - 1].value = (struct chronos_bytes){"nobody@example.com", 18};
-    expect(send_mail(w, &only, CHRONOS_OUTCOME_FAILED)->message,
-           "refused the e-mail: 550 5.1.1 nobody has no mailbox here");
+    r = send_mail(w, &only, CHRONOS_OUTCOME_FAILED);
+    expect(r->message, "refused the e-mail: 550 5.1.1 nobody has no mailbox here");
+    assert_int_equal(r->result.retry, CHRONOS_RETRY_NO);
 
     job_tell(&clear, &message);
     clear.params[2].value = (struct chronos_bytes){"starttls", 8}; /* that this server can't do */

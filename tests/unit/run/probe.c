@@ -218,6 +218,8 @@ static int32_t probe_start(void *self, const struct chronos_run *run, struct chr
         kept = keep(probe, run, CHRONOS_OUTCOME_SUCCESS, 0, 1);
     else if (strcmp(act, "succeed_late") == 0)
         kept = keep(probe, run, CHRONOS_OUTCOME_SUCCESS, CHRONOS_OUTCOME_SUCCESS, 0);
+    else if (strcmp(act, "progress") == 0)
+        kept = keep(probe, run, CHRONOS_OUTCOME_SUCCESS, CHRONOS_OUTCOME_FAILED, 0);
     else if (strcmp(act, "cancelled") == 0)
         complete(probe, run->run_token, CHRONOS_OUTCOME_CANCELLED, NULL);
     else if (strcmp(act, "refuse") == 0)
@@ -251,7 +253,7 @@ static void probe_cancel(void *self, uint64_t token, int32_t reason, uint64_t gr
         }
     pthread_mutex_unlock(&probe->lock);
     if (outcome != 0)
-        complete(probe, token, outcome, NULL);
+        complete(probe, token, outcome, outcome == CHRONOS_OUTCOME_FAILED ? "[progress: 1 of 2] cancelled" : NULL);
 }
 
 static void probe_drain(void *self, uint64_t grace_ms)
@@ -305,7 +307,7 @@ static void probe_destroy(void *self)
 static const struct chronos_option options[] = {
     {"journal", CHRONOS_OPTION_STRING, 0, NULL, NULL, "File to write calls to."},
     {"act", CHRONOS_OPTION_ENUM, CHRONOS_OPTION_PER_JOB, "succeed",
-     "succeed|fail|wait|stubborn|succeed_late|cancelled|refuse|refuse_for_ever|hang|break|detached",
+     "succeed|fail|wait|stubborn|succeed_late|progress|cancelled|refuse|refuse_for_ever|hang|break|detached",
      "What a run does."},
     {"gate", CHRONOS_OPTION_STRING, CHRONOS_OPTION_PER_JOB, NULL, "0..500", "File that lets it go on."},
     {"output", CHRONOS_OPTION_SIZE, CHRONOS_OPTION_PER_JOB, "0", NULL, "Bytes of alphabet to write."},

@@ -65,6 +65,14 @@ static void test_timeout(void **state)
     cJSON_Delete(json);
 }
 
+static void test_timeout_keeps_the_progress(void **state)
+{
+    struct node *node = &((struct fixture *)*state)->node;
+    struct id run = start(node, "progress", ",\"timeout\":\"100ms\"");
+    node_wait(node, run_ended(node, &run));
+    check_end(node, &run, RUN_TIMEOUT, "[progress: 1 of 2] timed out after 100ms (timeout of the job)");
+}
+
 static void test_success_that_raced_the_timeout(void **state)
 {
     struct node *node = &((struct fixture *)*state)->node;
@@ -189,6 +197,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_timeout, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_timeout_keeps_the_progress, setup, teardown),
         cmocka_unit_test_setup_teardown(test_success_that_raced_the_timeout, setup, teardown),
         cmocka_unit_test_setup_teardown(test_stubborn_is_written_off, setup, teardown),
         cmocka_unit_test_setup_teardown(test_cancel, setup, teardown),
