@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "base/map.h"
+#include "run/json_references.h"
 
 /* --- overrides --- */
 
@@ -110,6 +111,17 @@ static enum status overridden(const struct attempt *attempt, cJSON **ret, struct
     return STATUS_OK;
 }
 
+/* `*own` is the config of this run alone; NULL: the run has that of its job, which is shared and must not change. */
+static enum status resolve_json(const struct plugin_schema *schema, const struct attempt *attempt,
+                                const struct plugin_secret_resolver *resolver, cJSON **own, struct error *err)
+{
+    if (!json_references_exist(schema, *own != NULL ? *own : attempt->job->config))
+        return STATUS_OK;
+    if (*own == NULL && (*own = cJSON_Duplicate(attempt->job->config, true)) == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return json_references_resolve(schema, *own, resolver, err);
+}
+
 enum status run_params(const struct plugin_component *component, const struct attempt *attempt,
                        const struct keyring *keys, struct plugin_params *ret, struct error *err)
 {
@@ -117,6 +129,8 @@ enum status run_params(const struct plugin_component *component, const struct at
     const struct plugin_secret_resolver resolver = variables_resolver(&variables);
     cJSON *merged = NULL;
     enum status status = attempt->overrides != NULL ? overridden(attempt, &merged, err) : STATUS_OK;
+    if (status == STATUS_OK)
+        status = resolve_json(component->schema, attempt, &resolver, &merged, err);
     if (status == STATUS_OK)
         status = plugin_schema_params(component->schema, PLUGIN_SCOPE_JOB,
                                       merged != NULL ? merged : attempt->job->config, &resolver, ret, err);

@@ -11,7 +11,7 @@
 
 #include "headers.h"
 #include "job_view.h"
-#include "template.h"
+#include "../template.h"
 
 const char *http_method_name(enum http_method method)
 {
@@ -36,6 +36,15 @@ static const char *content_type(const struct job_view *view)
     return view->content_type != NULL                             ? view->content_type
            : body[0] == '[' || (body[0] == '{' && body[1] != '{') ? "application/json"
                                                                   : "text/plain; charset=utf-8";
+}
+
+static enum template_escape body_escape(const struct job_view *view)
+{
+    const char *type = content_type(view);
+
+    return strcasestr(type, "x-www-form-urlencoded") != NULL ? ESCAPE_URL
+           : strcasestr(type, "json") != NULL                ? ESCAPE_JSON
+                                                             : ESCAPE_NONE;
 }
 
 /* ---- Headers ---- */
@@ -220,8 +229,7 @@ static int32_t write_body(struct http_job *job, const struct job_view *view, str
     if (form != FORM_NONE) {
         status = form_write(form, view->run, view->routing_key, &job->bodies, &job->bodies_size, err);
     } else if (view->body != NULL) {
-        status = template_expand(param_text(view->body), (size_t)view->body->value.size, view->run,
-                                 strcasestr(content_type(view), "json") != NULL ? ESCAPE_JSON : ESCAPE_NONE,
+        status = template_expand(param_text(view->body), (size_t)view->body->value.size, view->run, body_escape(view),
                                  &job->bodies, &job->bodies_size, err);
     }
     job->body = job->bodies;

@@ -10,7 +10,7 @@
 
 #include "headers.h"
 #include "signature.h"
-#include "template.h"
+#include "../template.h"
 #include "url.h"
 
 static bool is_unresolved(const struct job_view *view, const char *text)

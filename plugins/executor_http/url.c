@@ -9,7 +9,7 @@
 #include <chronos/plugin_error.h>
 #include <chronos/secret_reference.h>
 
-#include "template.h"
+#include "../template.h"
 
 enum { HOST_MAX = 253 };
 

@@ -10,8 +10,9 @@
 #include <chronos/secret_reference.h>
 
 #include "../run_params.h"
+#include "../template.h"
 
-enum { PORT = 1883, PORT_TLS = 8883 };
+enum { PORT = 1883, PORT_TLS = 8883, PAYLOAD_MAX = 268435455 /* of MQTT */ };
 
 /* ---- Address ---- */
 
@@ -108,20 +109,26 @@ int32_t mqtt_job_check(const struct chronos_run *run, struct chronos_error *err)
     return check(run, true, err);
 }
 
-static bool copy_payload(struct mqtt_job *job, const struct chronos_run *run)
+/* Mistyped placeholders are not refused: subscribers may have templates of their own. */
+static int32_t fill_in(struct mqtt_job *job, const struct chronos_run *run, struct chronos_error *err)
 {
     const struct chronos_param *payload = run_param(run, "payload");
-    size_t size = payload != NULL ? (size_t)payload->value.size : 0;
+    const char *topic = run_param_text(run, "topic"), *text = payload != NULL ? param_text(payload) : "";
+    size_t size = 0;
+    int32_t status = template_expand(topic, strlen(topic), run, ESCAPE_TOPIC, &job->topic, &size, err);
 
-    job->payload = malloc(size + 1);
-    if (job->payload == NULL) {
-        return false;
+    if (status != CHRONOS_OK) {
+        return status;
     }
-    if (size > 0) {
-        memcpy(job->payload, payload->value.data, size);
+    if (size == 0 || mosquitto_pub_topic_check(job->topic) != MOSQ_ERR_SUCCESS) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "topic: is empty or too long with the values of its placeholders");
     }
-    job->payload_size = (int)size; /* the option has a limit */
-    return true;
+    status = template_expand(text, payload != NULL ? (size_t)payload->value.size : 0, run, template_escape_for(text),
+                             &job->payload, &job->payload_size, err);
+    if (status == CHRONOS_OK && job->payload_size > PAYLOAD_MAX) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "payload: is too long with the values of its placeholders");
+    }
+    return status;
 }
 
 static int number_of(const struct chronos_run *run, const char *name)
@@ -145,11 +152,11 @@ static bool fill(struct mqtt_job *job, const struct chronos_run *run)
     job->is_retained = is(run, "retain", "true");
     job->is_version_5 = is(run, "version", "5");
     return mqtt_address_parse(run_param_text(run, "url"), &job->address) &&
-           text_copy(&job->topic, run_param_text(run, "topic")) && text_copy(&job->user, run_param_text(run, "user")) &&
+           text_copy(&job->user, run_param_text(run, "user")) &&
            text_copy(&job->password, run_param_text(run, "password")) &&
            text_copy(&job->ca_file, run_param_text(run, "ca_file")) &&
            text_copy(&job->execution_id, run->execution_id) && text_copy(&job->idempotency_key, run->idempotency_key) &&
-           text_copy(&job->traceparent, run->traceparent) && copy_payload(job, run);
+           text_copy(&job->traceparent, run->traceparent);
 }
 
 int32_t mqtt_job_new(const struct chronos_run *run, void **ret, struct chronos_error *err)
@@ -164,6 +171,11 @@ int32_t mqtt_job_new(const struct chronos_run *run, void **ret, struct chronos_e
         mqtt_job_free(job);
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a run");
     }
+    status = fill_in(job, run, err);
+    if (status != CHRONOS_OK) {
+        mqtt_job_free(job);
+        return status;
+    }
     *ret = job;
     return CHRONOS_OK;
 }
@@ -176,7 +188,7 @@ void mqtt_job_free(void *given)
         return;
     }
     if (job->payload != NULL) {
-        explicit_bzero(job->payload, (size_t)job->payload_size);
+        explicit_bzero(job->payload, job->payload_size);
     }
     free(job->topic);
     free(job->payload);

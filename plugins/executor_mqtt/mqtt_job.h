@@ -18,7 +18,8 @@ struct mqtt_job {
     struct mqtt_address address;
     char *topic, *payload, *user, *password, *ca_file; /* the last three may be NULL */
     char *execution_id, *idempotency_key, *traceparent;
-    int payload_size, qos, connect_timeout_ms;
+    size_t payload_size;
+    int qos, connect_timeout_ms;
     bool is_retained, is_version_5;
 };
 

@@ -60,8 +60,8 @@ static void on_connect(struct mosquitto *client, void *arg, int code, int flags,
             }
         }
     }
-    int failed = mosquitto_publish_v5(client, NULL, p->job->topic, p->job->payload_size, p->job->payload, p->job->qos,
-                                      p->job->is_retained, properties);
+    int failed = mosquitto_publish_v5(client, NULL, p->job->topic, (int)p->job->payload_size, p->job->payload,
+                                      p->job->qos, p->job->is_retained, properties);
     mosquitto_property_free_all(&properties);
     if (failed != MOSQ_ERR_SUCCESS) {
         (void)run_ends(p->end, CHRONOS_OUTCOME_FAILED, "the message was not sent: %s", mosquitto_strerror(failed));

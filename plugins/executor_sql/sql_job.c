@@ -12,6 +12,7 @@
 #include <chronos/secret_reference.h>
 
 #include "../run_params.h"
+#include "../template.h"
 
 enum { TIME_SIZE = 48 };
 
@@ -99,6 +100,15 @@ int32_t sql_job_check(const struct chronos_run *run, struct chronos_error *err)
     return check(run, true, err);
 }
 
+/* Mistyped placeholders are not refused, because arrays of PostgreSQL have such braces, too. False: out of memory. */
+static bool copy_value(char **ret, const char *text, const struct chronos_run *run)
+{
+    struct chronos_error ignored = {.struct_size = sizeof(ignored)};
+    size_t size;
+
+    return template_expand(text, strlen(text), run, template_escape_for(text), ret, &size, &ignored) == CHRONOS_OK;
+}
+
 static bool copy_values(struct sql_job *job, const struct chronos_run *run)
 {
     job->values = calloc((size_t)run->n_params + 1, sizeof(*job->values));
@@ -107,7 +117,7 @@ static bool copy_values(struct sql_job *job, const struct chronos_run *run)
     }
     for (uint32_t i = 0; i < run->n_params; i++) {
         if (param_is(&run->params[i], "parameters") &&
-            !text_copy(&job->values[job->value_count++], param_text(&run->params[i]))) {
+            !copy_value(&job->values[job->value_count++], param_text(&run->params[i]), run)) {
             return false;
         }
     }

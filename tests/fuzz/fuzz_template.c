@@ -1,4 +1,4 @@
-/* Placeholders of webhooks: an accepted text changes only at placeholders and escapes, and a value cannot affect the
+/* Placeholders: an accepted text changes only at placeholders and escapes, and a value cannot affect the
  * text around it. */
 #include <string.h>
 
@@ -41,6 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(plain_size == size && memcmp(plain, text, size) == 0);
     CHECK(count(url, url_size, '&') <= count(text, size, '&') && count(url, url_size, '/') <= count(text, size, '/'));
     CHECK(count(json, json_size, '"') <= count(text, size, '"'));
+    CHECK(template_escape_for(plain) == ESCAPE_NONE || count(plain, plain_size, '"') >= 2);
     free(plain);
     free(url);
     free(json);

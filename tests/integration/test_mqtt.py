@@ -1,5 +1,6 @@
 """Jobs that publish messages to a real MQTT broker (mosquitto)."""
 # ctest: once timeout=300
+import json
 import os
 import shutil
 import subprocess
@@ -80,6 +81,24 @@ class MqttTest(TestCase):
             text, properties = self.broker.message(f"open/qos{qos}").split("|")
             self.assertEqual(text, f"on {qos}")
             self.assertIn(f"chronos-execution-id:{run['id']}", properties.replace(" ", ""))
+
+    def test_placeholders(self):
+        run = self.run_job("filled", topic="open/{{.JobName}}/{{.Other}}", payload="{{.ExecutionID}} {{.JobId}} {{ name }}")
+        self.assertEqual(self.broker.message("open/filled/{{.Other}}").split("|")[0], run["id"] + " {{.JobId}} {{ name }}")
+        self.assertIn("topic: is empty", self.run_job("no-topic", topic="{{.EventJob}}")["error"])
+
+    def test_values_keep_topic_and_json_whole(self):
+        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")
+        self.assertEqual(self.node.put("/api/v1/variables/QUOTED", {"value": 'say "no"\n'}).status, 201)
+        self.assertEqual(self.node.put("/api/v1/notifiers/broker", {"tags": {"told": "yes"}, "group_wait": "0s", "executor": "mqtt", "config": {
+            "url": f"mqtt://127.0.0.1:{self.broker.port}", "user": "sender", "password": "${env:BROKER_PASSWORD}", "retain": True,
+            "topic": "open/told/{{.EventError}}", "payload": '{"text": "{{.EventText}}", "n": {{.EventTotal}}, "v": "${var:QUOTED}"}'}}).status, 201)
+        self.node.create(name="broken", schedule="@manually", tags={"told": "yes"}, executor="shell", config={"command": "true", "cwd": "/no/a+b#"},
+                         retry_policy={"max_attempts": 1})
+        self.node.trigger("broken")
+        sent = json.loads(self.broker.message("open/told/+").split("|")[0])
+        self.assertEqual((sent["n"], sent["v"]), (1, 'say "no"\n'))
+        self.assertRegex(sent["text"], r"/no/a\+b#.*\n")
 
     def test_version_3(self):
         self.assertEqual(self.run_job("old", payload="ä\n", version="3.1.1")["status"], "success")

@@ -44,6 +44,17 @@ class SqlTest(TestCase):
         self.assertEqual(run["status"], "success", run)
         self.assertEqual(self.database.ask("SELECT t || n FROM t2"), text + "42")
 
+    def test_placeholders_in_parameters(self):
+        run, output = self.run_job("filled", "SELECT $1::text, ($2::int[])[2][1], $3::text, $4::json->>'job', '{{.JobName}}'",
+                                   parameters=["{{.ExecutionID}}", "{{1,2},{3,4}}", "{{.JobId}}", '{"job": "{{.JobName}}"}'])
+        self.assertEqual(output.splitlines()[1], run["id"] + ",3,{{.JobId}},filled,{{.JobName}}")
+
+    def test_references_in_parameters(self):
+        self.database.ask("CREATE TABLE t3 (t text, j json)")
+        run, _ = self.run_job("quoted", "INSERT INTO t3 VALUES ($1, $2)", parameters=["${env:DATABASE_PASSWORD}", '["${env:DATABASE_PASSWORD}"]'])
+        self.assertEqual(run["status"], "success", run)
+        self.assertEqual(self.database.ask("SELECT t, j->>0 FROM t3"), f"{PASSWORD}|{PASSWORD}")
+
     def test_the_statement_knows_its_run(self):
         run, output = self.run_job("names", "SELECT current_setting('chronos.execution_id'), current_setting('application_name')")
         self.assertEqual(output.splitlines()[1], f"{run['id']},chronos names")

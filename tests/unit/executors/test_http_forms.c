@@ -339,6 +339,18 @@ static void test_placeholders(void **state)
     run_message_deinit(&message);
 }
 
+static void test_placeholders_in_a_form_body(void **state)
+{
+    struct world *w = *state;
+    struct run_message message = notification(1, 0, "R&D=1+1 %");
+    struct job job = request(w->server, "/echo");
+    job_tell(&job, &message);
+    job_set(&job, "body", "to=a+b&text={{.EventError}}");
+    job_set_key(&job, "headers", "content-type", "Application/X-WWW-Form-Urlencoded; charset=utf-8");
+    expect_text(fake_run(w->host, &job)->out, "\r\n\r\nto=a+b&text=R%26D%3D1%2B1%20%25");
+    run_message_deinit(&message);
+}
+
 static void test_refusals(void **state)
 {
     static const struct {
@@ -374,6 +386,7 @@ int main(void)
         WITH_WORLD(test_pagerduty_keys),
         WITH_WORLD(test_link_and_output),
         WITH_WORLD(test_refusals),
+        WITH_WORLD(test_placeholders_in_a_form_body),
         WITH_WORLD(test_pagerduty_cancelled),
         WITH_WORLD(test_pagerduty_failure),
     };

@@ -8,6 +8,7 @@
 
 #include <chronos/plugin_context.h>
 #include <chronos/plugin_error.h>
+#include <chronos/plugin_json.h>
 #include <chronos/plugin_time.h>
 
 enum placeholder {
@@ -209,6 +210,8 @@ static void add_value(struct output *out, const char *value)
         unsigned char c = (unsigned char)*value;
         if (out->escape == ESCAPE_HEADER) {
             add(out, c < 0x20 || c == 0x7f ? " " : value, 1);
+        } else if (out->escape == ESCAPE_TOPIC) {
+            add(out, c < 0x20 || c == 0x7f || strchr("+#/", c) != NULL ? "_" : value, 1);
         } else if (is_plain(out->escape, c)) {
             add(out, value, 1);
         } else {
@@ -252,6 +255,11 @@ static void read_values(struct values *values, const struct chronos_run *run)
     }
 }
 
+enum template_escape template_escape_for(const char *text)
+{
+    return plugin_text_is_json(text) ? ESCAPE_JSON : ESCAPE_NONE;
+}
+
 int32_t template_expand(const char *text, size_t size, const struct chronos_run *run, enum template_escape escape,
                         char **ret, size_t *ret_size, struct chronos_error *err)
 {
@@ -262,7 +270,7 @@ int32_t template_expand(const char *text, size_t size, const struct chronos_run 
     fill_in(text, size, &values, &out);
     out.data = malloc(out.size + 1);
     if (out.data == NULL) {
-        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a request");
+        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a text with placeholders");
     }
     out.size = 0;
     fill_in(text, size, &values, &out);
