@@ -7,6 +7,7 @@
 
 #include <libpq-fe.h>
 
+#include "../run_params.h"
 #include "rows.h"
 
 enum { NS_PER_MS = 1000000, FLUSH_AT = 32 * 1024 };
@@ -16,10 +17,14 @@ struct session {
     struct run_thread *thread;
     struct run_end *end;
     PGconn *connection;
-    struct text text; /* rows that are not passed on yet */
-    bool is_sent;     /* the server may have the statement */
-    bool has_asked;   /* the server was asked to cancel it */
-    bool has_names;   /* those of the current result are written */
+    struct text text;    /* rows that are not passed on yet */
+    bool is_sent;        /* the server may have the statement */
+    bool has_asked;      /* the server was asked to cancel it */
+    bool is_pooled;      /* a pool may give each transaction another session of the server */
+    bool skips_commit;   /* the next result is that of a COMMIT that the job has not written */
+    bool is_first_try;   /* the statement follows that COMMIT, and has had no result yet */
+    bool must_run_alone; /* see refuses_transaction */
+    bool has_names;      /* those of the current result are written */
 };
 
 /* The first line; the whole text is in the output. */
@@ -234,6 +239,27 @@ static bool receive(struct session *s)
     return unsent == 0 || lost(s);
 }
 
+/* A statement such as VACUUM chronos.events names a schema, cannot read the values, and has done nothing yet. */
+static bool refuses_transaction(const PGresult *result)
+{
+    const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+
+    return state != NULL && strcmp(state, "25001") == 0; /* active_sql_transaction */
+}
+
+/* True for a result that only run_pooled has caused. */
+static bool hides(struct session *s, const PGresult *result)
+{
+    if (s->skips_commit) {
+        s->skips_commit = false;
+        return PQresultStatus(result) == PGRES_COMMAND_OK;
+    }
+    bool is_refused = s->is_first_try && refuses_transaction(result);
+    s->is_first_try = false;
+    s->must_run_alone = s->must_run_alone || is_refused;
+    return is_refused;
+}
+
 /* Reads every result. After an error in one of several statements the server runs none of the rest. */
 static bool read_results(struct session *s)
 {
@@ -247,7 +273,7 @@ static bool read_results(struct session *s)
         if (result == NULL) {
             return good;
         }
-        good = take(s, result) && good;
+        good = (hides(s, result) || take(s, result)) && good;
         PQclear(result);
         if (s->end->outcome == CHRONOS_OUTCOME_LOST || PQstatus(s->connection) == CONNECTION_BAD) {
             return good || finish(s, CHRONOS_OUTCOME_LOST, "the connection has ended");
@@ -257,37 +283,43 @@ static bool read_results(struct session *s)
 
 /* ---- The run ---- */
 
-/* Statements read these with current_setting('chronos.idempotency_key'). */
-static bool tell_names(struct session *s)
+/* Statements read these with current_setting('chronos.idempotency_key'). They are set for the session, so that they
+ * outlast a COMMIT or ROLLBACK of the job. */
+static const char set_values[] = "SELECT pg_backend_pid(), set_config('chronos.execution_id', $1, false), "
+                                 "set_config('chronos.idempotency_key', $2, false), "
+                                 "set_config('chronos.scheduled_time', $3, false)";
+
+/* Runs a query before the job's statement, without output. */
+static bool prepare(struct session *s, const char *query)
 {
-    static const char query[] = "SELECT set_config('chronos.execution_id', $1, false), "
-                                "set_config('chronos.idempotency_key', $2, false), "
-                                "set_config('chronos.scheduled_time', $3, false)";
     const char *const values[] = {s->job->execution_id, s->job->idempotency_key, s->job->scheduled_time};
-    bool is_sent = PQsendQueryParams(s->connection, query, 3, NULL, values, NULL, NULL, 0) == 1;
+    bool is_good =
+        PQsendQueryParams(s->connection, query, query == set_values ? 3 : 0, NULL, values, NULL, NULL, 0) == 1;
     PGresult *result;
 
-    while (is_sent && receive(s) && (result = PQgetResult(s->connection)) != NULL) {
-        is_sent = PQresultStatus(result) == PGRES_TUPLES_OK;
-        if (!is_sent) {
+    while (is_good && receive(s) && (result = PQgetResult(s->connection)) != NULL) {
+        if (PQresultStatus(result) == PGRES_TUPLES_OK) {
+            /* A pool makes up the process id that it tells its client. */
+            s->is_pooled = PQntuples(result) != 1 || atoi(PQgetvalue(result, 0, 0)) != PQbackendPID(s->connection);
+        } else if (PQresultStatus(result) != PGRES_COMMAND_OK) {
             run_say(s->thread, PQresultErrorMessage(result));
+            is_good = false;
         }
         PQclear(result);
     }
     if (s->end->outcome == CHRONOS_OUTCOME_LOST) { /* before the statement: nothing has taken effect */
         s->end->outcome = 0;
-        is_sent = false;
+        is_good = false;
     }
-    return s->end->outcome == 0 && (is_sent || finish(s, CHRONOS_OUTCOME_FAILED, "the server ended the new session"));
+    return s->end->outcome == 0 && (is_good || finish(s, CHRONOS_OUTCOME_FAILED, "the server ended the new session"));
 }
 
 /* With parameters a text has one statement; without them several, which form one transaction. */
-static bool run_statement(struct session *s)
+static bool run_text(struct session *s, const char *text, int value_count)
 {
-    const struct sql_job *job = s->job;
-    int is_sent = job->value_count > 0 ? PQsendQueryParams(s->connection, job->statement, job->value_count, NULL,
-                                                           (const char *const *)job->values, NULL, NULL, 0)
-                                       : PQsendQuery(s->connection, job->statement);
+    int is_sent = value_count > 0 ? PQsendQueryParams(s->connection, text, value_count, NULL,
+                                                      (const char *const *)s->job->values, NULL, NULL, 0)
+                                  : PQsendQuery(s->connection, text);
 
     if (!is_sent) {
         return finish(s, CHRONOS_OUTCOME_FAILED, PQerrorMessage(s->connection));
@@ -297,11 +329,54 @@ static bool run_statement(struct session *s)
     return read_results(s);
 }
 
+/* Runs COMMIT and then `text` as one query, during which a pool cannot change the session. */
+static bool run_after_commit(struct session *s, const char *text)
+{
+    char *query = NULL;
+
+    if (asprintf(&query, "COMMIT;%s", text) < 0) {
+        return finish(s, CHRONOS_OUTCOME_FAILED, "no memory for the statement");
+    }
+    s->skips_commit = true;
+    bool is_good = run_text(s, query, 0);
+    text_free_secret(query);
+    return is_good;
+}
+
+/* BEGIN makes the pool keep the session that gets the values. A text without parameters may have transactions of its
+ * own, so ours ends just before it. One with parameters is a single statement, and runs inside ours. */
+static bool run_pooled(struct session *s)
+{
+    const struct sql_job *job = s->job;
+
+    if (!prepare(s, "BEGIN") || !prepare(s, set_values)) {
+        return false;
+    }
+    if (job->value_count > 0) {
+        return run_text(s, job->statement, job->value_count) && run_after_commit(s, "");
+    }
+    s->is_first_try = true;
+    return run_after_commit(s, job->statement) && (!s->must_run_alone || run_text(s, job->statement, 0));
+}
+
+static bool run_statement(struct session *s)
+{
+    const struct sql_job *job = s->job;
+    bool needs_session = s->is_pooled && strcasestr(job->statement, "chronos.") != NULL;
+
+    if (!(needs_session ? run_pooled(s) : run_text(s, job->statement, job->value_count))) {
+        return false;
+    }
+    return PQtransactionStatus(s->connection) == PQTRANS_IDLE ||
+           finish(s, CHRONOS_OUTCOME_FAILED,
+                  "the statement left a transaction open, and the server rolls it back; end it with COMMIT");
+}
+
 void session_run(void *job, struct run_thread *thread, struct run_end *ret)
 {
     struct session s = {.job = job, .thread = thread, .end = ret};
 
-    if (connect_to(&s) && PQsetnonblocking(s.connection, 1) == 0 && tell_names(&s) && run_statement(&s)) {
+    if (connect_to(&s) && PQsetnonblocking(s.connection, 1) == 0 && prepare(&s, set_values) && run_statement(&s)) {
         ret->outcome = CHRONOS_OUTCOME_SUCCESS;
     }
     flush_rows(&s);

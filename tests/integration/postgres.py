@@ -53,3 +53,38 @@ class Postgres:
         done = subprocess.run([self.programs / "psql", "-XAt", self.url, "-c", query], env={**os.environ, "PGPASSWORD": PASSWORD}, check=True,
                               capture_output=True, text=True)
         return done.stdout.strip()
+
+
+class PgBouncer:
+    """A pool in transaction mode before a Postgres. It uses its few sessions in turn, so each transaction gets another one."""
+
+    def __init__(self, database):
+        self.database, self.port = database, free_port("127.0.0.1")
+        self.url = f"postgresql://owner@127.0.0.1:{self.port}/postgres"
+
+    def __enter__(self):
+        work = self.database.work
+        quoted = PASSWORD.replace('"', '""')
+        (work / "users").write_text(f'"owner" "{quoted}"\n')
+        (work / "pgbouncer.ini").write_text(f"""[databases]
+postgres = host=127.0.0.1 port={self.database.port}
+[pgbouncer]
+listen_addr = 127.0.0.1
+listen_port = {self.port}
+unix_socket_dir =
+auth_type = scram-sha-256
+auth_file = {work}/users
+pool_mode = transaction
+default_pool_size = 3
+min_pool_size = 3
+server_round_robin = 1
+""")
+        for name in ("users", "pgbouncer.ini"):
+            (work / name).chmod(0o644)
+        self.process = subprocess.Popen([*self.database.as_user, "/usr/sbin/pgbouncer", "-q", work / "pgbouncer.ini"], cwd=work)
+        wait_for(lambda: subprocess.run([self.database.programs / "pg_isready", "-q", "-d", self.url]).returncode == 0, "PgBouncer to be ready")
+        return self
+
+    def __exit__(self, *ignored):
+        self.process.terminate()
+        self.process.wait(30)

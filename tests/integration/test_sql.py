@@ -3,15 +3,17 @@
 import unittest
 
 from harness import Node, TestCase, wait_for
-from postgres import PASSWORD, Postgres
+from postgres import PASSWORD, PgBouncer, Postgres
 
 CONFIG = "executors: {sql: {}}\n"
+RUN = "current_setting('chronos.execution_id')"
 
 
 class SqlTest(TestCase):
     @classmethod
     def setUpClass(cls):
         cls.database = cls.enterClassContext(Postgres())
+        cls.pool = cls.enterClassContext(PgBouncer(cls.database))
         cls.node = cls.enterClassContext(Node(CONFIG, environment={"DATABASE_PASSWORD": PASSWORD}))
 
     def run_job(self, name, statement, **config):
@@ -60,6 +62,47 @@ class SqlTest(TestCase):
         self.assertEqual(output.splitlines()[1], f"{run['id']},chronos names")
         _, output = self.run_job("key", "SELECT length(current_setting('chronos.idempotency_key')) > 10 AS has_key")
         self.assertEqual(output, "has_key\nt\n")
+
+    def test_an_open_transaction_fails(self):
+        self.database.ask("CREATE TABLE t4 (t text)")
+        for number, (url, value) in enumerate(((self.database.url, "'a'"), (self.pool.url, "'a'"), (self.pool.url, RUN))):
+            run, _ = self.run_job(f"open-{number}", f"BEGIN; INSERT INTO t4 VALUES ({value});", url=url)
+            self.assertEqual(run["status"], "failed")
+            self.assertIn("left a transaction open", run["error"])
+            run, output = self.run_job(f"closed-{number}", f"BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO t4 VALUES ({value}); COMMIT", url=url)
+            self.assertEqual((run["status"], output), ("success", "BEGIN\nINSERT 0 1\nCOMMIT\n"))
+            self.assertEqual(self.database.ask("SELECT count(*) FROM t4"), str(number + 1))
+
+    def test_runs_behind_a_pool_read_their_own_values(self):
+        self.database.ask("CREATE TABLE once (key text PRIMARY KEY, run text)")
+        insert = f"INSERT INTO once VALUES (current_setting('chronos.idempotency_key'), {RUN}) ON CONFLICT DO NOTHING"
+        forms = ({"statement": insert}, {"statement": f"BEGIN; ROLLBACK; SELECT 1; {insert}"}, {"statement": f"BEGIN; COMMIT; {insert.upper()}"},
+                 {"statement": insert.replace(RUN, RUN + " || $1"), "parameters": [""]})
+        for number, form in enumerate(forms):
+            self.node.create(name=f"pooled-{number}", schedule="@manually", concurrency="allow", executor="sql", retry_policy={"max_attempts": 1},
+                             config={"url": self.pool.url, "password": "${env:DATABASE_PASSWORD}", **form})
+        runs = [self.node.trigger(f"pooled-{number % 4}")["id"] for number in range(32)]
+        self.assertEqual({self.node.ended(run)["status"] for run in runs}, {"success"})
+        self.assertEqual(sorted(self.database.ask("SELECT run FROM once WHERE key = run").split()), sorted(runs))
+
+    def test_results_behind_a_pool(self):
+        run, output = self.run_job("pool-rows", f"SELECT {RUN} AS run", url=self.pool.url)
+        self.assertEqual(output, f"run\n{run['id']}\n")
+        self.assertIn("(42601)", self.run_job("pool-syntax", f"SELEC {RUN}", url=self.pool.url)[0]["error"])
+        self.database.ask("CREATE TABLE late (t text UNIQUE DEFERRABLE INITIALLY DEFERRED)")
+        run, _ = self.run_job("pool-commit", f"INSERT INTO late VALUES ({RUN} || $1), ({RUN} || $1)", parameters=["a"], url=self.pool.url)
+        self.assertIn("(23505)", run["error"])
+
+    def test_statements_that_need_no_transaction(self):
+        self.database.ask("CREATE SCHEMA chronos; CREATE TABLE chronos.log (t text); "
+                          "CREATE PROCEDURE store(t text) LANGUAGE plpgsql AS $$ BEGIN INSERT INTO chronos.log VALUES (t); COMMIT; END $$")
+        for number, (url, statement) in enumerate(((self.pool.url, "VACUUM"), (self.pool.url, "VACUUM chronos.log"), (self.pool.url, "CALL store('a')"),
+                                                   (self.database.url, "VACUUM chronos.log"), (self.database.url, f"CALL store({RUN})"))):
+            run, output = self.run_job(f"alone-{number}", statement, url=url)
+            self.assertEqual((run["status"], output), ("success", statement.split()[0] + "\n"))
+        run, _ = self.run_job("not-alone", "INSERT INTO chronos.log VALUES ('b'); COMMIT; VACUUM chronos.log", url=self.pool.url)
+        self.assertIn("(25001)", run["error"])
+        self.assertEqual(self.database.ask("SELECT count(*) FROM chronos.log WHERE t = 'b'"), "1")
 
     def test_notices_and_copy(self):
         _, output = self.run_job("notice", "DO $$ BEGIN RAISE NOTICE 'half done'; END $$; COPY (SELECT generate_series(1, 3)) TO STDOUT")
