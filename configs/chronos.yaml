@@ -73,6 +73,7 @@ storage:
   # Finished executions are deleted beyond this age, this number for each job, or this size of all together.
   #execution_retention: 168h
   #executions_per_job: 100
+  #executions_kept: 10
   #executions_max_bytes: 4GiB
 
 plugins:

@@ -44,6 +44,7 @@ storage:
   min_free: 256MiB
   execution_retention: 168h # a week
   executions_per_job: 100
+  executions_kept: 10
   executions_max_bytes: 4GiB
 
 plugins:

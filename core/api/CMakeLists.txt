@@ -15,7 +15,7 @@ chronos_module(api
     executions.c executions_list.c execution_output.c output_read.c output_lines.c output_follow.c jobs.c jobs_list.c jobs_export.c jobs_import.c inner.c passes.c upcoming.c versions.c backfill.c explain.c explain_verdict.c timetable.c
     job_document.c job_present.c job_version.c job_replay.c job_patch.c job_overrides.c job_fields.c job_schedule.c job_tags.c job_rules.c
     job_audit.c job_filter.c job_record.c job_names.c job_catalog.c job_index.c job_order.c run_member.c run_csv.c job_links.c job_lookup.c job_rights.c job_scope.c job_warnings.c
-    job_config_warnings.c job_finished.c import_order.c
+    job_config_warnings.c job_finished.c job_ping.c import_order.c
     resources.c resource_read.c resource_rows.c resource_change.c resource_document.c resource_users.c
     notifiers.c notifier_document.c tokens.c token_table.c
     variables.c job_variables.c

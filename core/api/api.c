@@ -290,6 +290,8 @@ void api_handle(void *arg, const struct http_request *request)
     struct error err;
     bool consistent = false;
     uint64_t min_index = 0;
+    struct http_request trimmed;
+    request = ping_trim_path(request, &trimmed);
     if (web_page_answer(api, request) || !authenticate(api, request))
         return;
     buffer_init(&allow, 256);

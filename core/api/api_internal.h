@@ -298,6 +298,8 @@ void handle_debug(void *arg, const struct http_request *request, const struct ro
 /* openapi.c */
 void handle_openapi(void *arg, const struct http_request *request, const struct route_match *match);
 /* ping.c */
+/* The request of a ping whose path ends in a slash, without it, in *copy; any other request as it is. */
+const struct http_request *ping_trim_path(const struct http_request *request, struct http_request *copy);
 void handle_ping(void *arg, const struct http_request *request, const struct route_match *match);
 /* cluster.c */
 void handle_cluster_status(void *arg, const struct http_request *request, const struct route_match *match);
@@ -322,6 +324,7 @@ void handle_job_patch(void *arg, const struct http_request *request, const struc
 void handle_job_delete(void *arg, const struct http_request *request, const struct route_match *match);
 void handle_job_enable(void *arg, const struct http_request *request, const struct route_match *match);
 void handle_job_disable(void *arg, const struct http_request *request, const struct route_match *match);
+void handle_job_renew(void *arg, const struct http_request *request, const struct route_match *match);
 void handle_job_trigger(void *arg, const struct http_request *request, const struct route_match *match);
 void handle_job_upcoming(void *arg, const struct http_request *request, const struct route_match *match);
 void handle_job_missed(void *arg, const struct http_request *request, const struct route_match *match);

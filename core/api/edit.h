@@ -17,6 +17,7 @@ enum edit_kind {
     EDIT_DELETE,
     EDIT_ENABLE,
     EDIT_DISABLE,
+    EDIT_RENEW, /* another ping_url */
     EDIT_TRIGGER,
     EDIT_REPLAY, /* a trigger with what an ended run had */
     EDIT_CANCEL
@@ -72,7 +73,7 @@ struct edit {
     struct buffer depends; /* jobs that the job depends on after this change, as in struct job_document */
     bool sends_depends;    /* they are others than before */
     bool is_shown;         /* the audit log shows the written document */
-    char ping_key[ID_TEXT_SIZE];
+    char ping_key[PING_KEY_MAX + 1];
     struct job_warnings warnings; /* about the job's new document */
     struct id job, execution;
     struct id executions[COMMAND_NODES_MAX]; /* runs on all nodes; the first is `execution` */

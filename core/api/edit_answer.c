@@ -173,7 +173,7 @@ static bool add_disabled_reason(cJSON *json, const struct edit *edit, const stru
 
 static bool add_ping_url(cJSON *json, const struct edit *edit)
 {
-    char url[sizeof "/ping/" + ID_TEXT_SIZE];
+    char url[sizeof "/ping/" + PING_KEY_MAX];
     (void)snprintf(url, sizeof url, "/ping/%s", edit->ping_key);
     return edit->ping_key[0] == '\0' || cJSON_AddStringToObject(json, "ping_url", url) != NULL;
 }

@@ -14,6 +14,7 @@
 #include "api/job_links.h"
 #include "api/job_overrides.h"
 #include "api/job_patch.h"
+#include "api/job_ping.h"
 #include "api/job_present.h"
 #include "api/job_replay.h"
 #include "api/job_rights.h"
@@ -82,8 +83,8 @@ static bool changes_job(enum edit_kind kind)
 /* True: close it with job_present_deinit. */
 static bool read_present(struct edit *edit, struct job_present *ret, struct edit_next *next)
 {
-    /* Enable and disable leave the document unchanged. */
-    bool is_switch = edit->kind == EDIT_ENABLE || edit->kind == EDIT_DISABLE;
+    /* These leave the document unchanged. */
+    bool is_switch = edit->kind == EDIT_ENABLE || edit->kind == EDIT_DISABLE || edit->kind == EDIT_RENEW;
     if (is_switch)
         buffer_clear(&edit->written.document);
     if (job_present_read(state_of(edit), reference_of(edit), edit->if_match, is_switch ? &edit->written.document : NULL,
@@ -301,6 +302,7 @@ static void preview(struct edit *edit, struct job_present *present, const struct
                     struct edit_next *next)
 {
     keep_written(edit, buffer_bytes(&job->text), job->spec.enabled, 0);
+    ping_key_find(edit->api, present != NULL ? &present->spec : NULL, job, edit->ping_key, &edit->warnings);
     next->step = EDIT_PREVIEW;
     next->before.document = NULL;
     if (present == NULL)
@@ -310,8 +312,6 @@ static void preview(struct edit *edit, struct job_present *present, const struct
     next->before.enabled = present->row.enabled;
     next->before.disabled_reason = present->row.disabled_reason;
     next->before.depends_differ = depends_differ(edit, present);
-    if (job->spec.rules.ping_grace_ms > 0 && present->spec.rules.ping_key.size > 0)
-        (void)snprintf(edit->ping_key, sizeof edit->ping_key, "%s", (const char *)present->spec.rules.ping_key.data);
     present->document = NULL;
 }
 
@@ -319,10 +319,10 @@ static void preview(struct edit *edit, struct job_present *present, const struct
 static struct job_change change_of(const struct edit *edit, const char *name)
 {
     static const char *const actions[] = {
-        [EDIT_CREATE] = "job.create",       [EDIT_PUT] = "job.update",      [EDIT_PATCH] = "job.update",
-        [EDIT_ROLLBACK] = "job.rollback",   [EDIT_DELETE] = "job.delete",   [EDIT_ENABLE] = "job.enable",
-        [EDIT_DISABLE] = "job.disable",     [EDIT_TRIGGER] = "job.trigger", [EDIT_REPLAY] = "execution.replay",
-        [EDIT_CANCEL] = "execution.cancel",
+        [EDIT_CREATE] = "job.create",       [EDIT_PUT] = "job.update",           [EDIT_PATCH] = "job.update",
+        [EDIT_ROLLBACK] = "job.rollback",   [EDIT_DELETE] = "job.delete",        [EDIT_ENABLE] = "job.enable",
+        [EDIT_DISABLE] = "job.disable",     [EDIT_TRIGGER] = "job.trigger",      [EDIT_REPLAY] = "execution.replay",
+        [EDIT_CANCEL] = "execution.cancel", [EDIT_RENEW] = "job.renew_ping_url",
     };
     return (struct job_change){edit->api, actions[edit->kind], &edit->job, name};
 }
@@ -355,25 +355,26 @@ static void propose(const struct edit *edit, struct buffer *command, struct edit
 }
 
 /* The secret part of ping_url stays through all edits. */
-static void choose_ping_key(struct edit *edit, const struct job_spec *before, struct job_spec *after)
+static void choose_ping_key(struct edit *edit, const struct job_spec *before, const struct job_document *job,
+                            struct job_spec *after)
 {
-    struct id key;
     if (after->rules.ping_grace_ms == 0)
         return;
-    if (before != NULL && before->rules.ping_key.size > 0) {
-        after->rules.ping_key = before->rules.ping_key;
-        return;
-    }
-    random_bytes_secure(key.bytes, sizeof key.bytes);
-    id_format("", &key, edit->ping_key);
-    after->rules.ping_key = (struct bytes){edit->ping_key, strlen(edit->ping_key) + 1};
+    ping_key_find(edit->api, before, job, edit->ping_key, &edit->warnings);
+    if (edit->ping_key[0] == '\0')
+        ping_key_make(edit->ping_key);
+    after->rules.ping_key = texts_one(edit->ping_key);
 }
 
-/* All members know level 2, but it is not in force yet: at a lower one, apply would not see the rules. */
+/* All members know the level, but it is not in force yet: at a lower one, apply would not see the rules. */
 static bool is_too_early(const struct edit *edit, const struct job_spec *spec)
 {
     bool needs_level = job_rules_are_used(&spec->rules) || spec->concurrency >= CONCURRENCY_QUEUE;
-    return needs_level && cluster_feature_level(edit->api->config.cluster) < 2;
+    uint32_t level = cluster_feature_level(edit->api->config.cluster);
+    bool needs_level_3 =
+        spec->rules.ping_grace_ms > 0 || spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS;
+    return (needs_level && level < 2) ||
+           (needs_level_3 && level < 3 && cluster_feature_level_agreed(edit->api->config.cluster) >= 3);
 }
 
 /* `present` NULL: a new job. */
@@ -409,7 +410,7 @@ static void build_create(struct edit *edit, struct edit_next *next)
         struct job_put put = {
             .id = edit->job, .mark_ms = edit->now_ms, .spec = job.spec, .document = buffer_bytes(&job.text)};
         put.spec.id = edit->job;
-        choose_ping_key(edit, NULL, &put.spec);
+        choose_ping_key(edit, NULL, &job, &put.spec);
         edit->sends_depends = edit->depends.size > 0;
         propose_put(edit, &put, NULL, next);
     }
@@ -443,7 +444,7 @@ static void build_new_version(struct edit *edit, const struct job_present *prese
                           .spec = job->spec,
                           .document = buffer_bytes(&job->text)};
     put.spec.id = edit->job;
-    choose_ping_key(edit, &present->spec, &put.spec);
+    choose_ping_key(edit, &present->spec, job, &put.spec);
     edit->sends_depends = depends_differ(edit, present);
     put.resets_mark = moves_slots(&present->spec, &job->spec);
     bool owes = present->row.enabled && (put.resets_mark || !job->spec.enabled);
@@ -572,6 +573,37 @@ static void build_enable(struct edit *edit, struct edit_next *next)
         const struct job_change change = change_of(edit, present.spec.name);
         next->audit = job_audit_switch(&change, present.row.enabled, enable.enabled);
         propose(edit, command, next);
+    }
+    job_present_deinit(&present);
+}
+
+static void propose_renewal(struct edit *edit, const struct job_present *present, struct edit_next *next)
+{
+    struct ping_key renewal = {.serial = present->row.serial, .expected_version = present->row.version};
+    struct buffer *command = api_scratch(edit->api, ENTRY_SIZE_MAX);
+    const struct job_change change = change_of(edit, present->spec.name);
+    ping_key_make(renewal.key);
+    ping_key_encode(&renewal, command);
+    edit->written.enabled = present->row.enabled;
+    next->audit = job_audit_shown(&change); /* the keys are secrets */
+    propose(edit, command, next);
+}
+
+static void build_renew(struct edit *edit, struct edit_next *next)
+{
+    const struct cluster *cluster = edit->api->config.cluster;
+    struct job_present present;
+    if (!read_present(edit, &present, next))
+        return;
+    if (present.spec.rules.ping_grace_ms == 0) {
+        (void)error_set(&next->refusal.err, STATUS_CONFLICT, "the job has no ping_url, because it has no \"ping\"");
+        (void)refuse(next, false); /* always returns false */
+    } else if (cluster_feature_level_agreed(cluster) < 3) {
+        (void)fail(next, STATUS_INVALID, "renewing a ping_url " JOB_NEEDS_LEVEL_3); /* always returns false */
+    } else if (cluster_feature_level(cluster) < 3) {
+        next->step = EDIT_WAIT;
+    } else {
+        propose_renewal(edit, &present, next);
     }
     job_present_deinit(&present);
 }
@@ -759,7 +791,7 @@ void edit_build(struct edit *edit, struct edit_next *ret)
         [EDIT_CREATE] = build_create,   [EDIT_PUT] = build_put,       [EDIT_PATCH] = build_put,
         [EDIT_DELETE] = build_delete,   [EDIT_ENABLE] = build_enable, [EDIT_DISABLE] = build_enable,
         [EDIT_TRIGGER] = build_trigger, [EDIT_CANCEL] = build_cancel, [EDIT_ROLLBACK] = build_rollback,
-        [EDIT_REPLAY] = build_replay,
+        [EDIT_REPLAY] = build_replay,   [EDIT_RENEW] = build_renew,
     };
     builders[edit->kind](edit, ret);
 }

@@ -393,6 +393,11 @@ void handle_job_disable(void *arg, const struct http_request *request, const str
     begin(arg, request, match, EDIT_DISABLE);
 }
 
+void handle_job_renew(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    begin(arg, request, match, EDIT_RENEW);
+}
+
 void handle_job_trigger(void *arg, const struct http_request *request, const struct route_match *match)
 {
     begin(arg, request, match, EDIT_TRIGGER);

@@ -348,6 +348,9 @@ void explain_no_slot(struct explain_context *e, int64_t at_ms, struct verdict *v
     } else if (era->end_ms > 0 && at_ms >= era->end_ms) {
         judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_END_AT));
         say(verdict, "The job ended at %s (end_at).", when(e, era->end_ms, text));
+    } else if (cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(era->document, "ping"), "every")) {
+        judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_SCHEDULE));
+        say(verdict, "The history has no run for this time. The job is due when no ping has come for ping.every.");
     } else {
         say_schedule(verdict, era, at_ms);
     }

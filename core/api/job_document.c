@@ -6,6 +6,7 @@
 
 #include "api/job_advice.h"
 #include "api/job_config_warnings.h"
+#include "api/job_ping.h"
 #include "api/job_rules.h"
 #include "api/job_schedule.h"
 #include "api/job_short.h"
@@ -20,7 +21,6 @@ enum {
     QUOTED_MAX = 60,
     USUAL_SIZE = 1000,
     LISTED_MAX = 300,
-    PING_GRACE_MS = 5 * 60 * 1000,
 };
 
 static const char *const nothing[] = {NULL};
@@ -377,7 +377,6 @@ static void read_ping(struct parsing *p)
 {
     static const char *const keys[] = {"executor", "config", "placement", "locks", "retry_policy"};
     const cJSON *value = field_get(&p->fields, "ping");
-    const struct fields fields = {.object = value, .prefix = "/ping", .errors = p->fields.errors};
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         bool is_short = i == 0 && p->form.shorthand != NULL;
         if (field_get(&p->fields, keys[i]) != NULL && (i != 1 || p->form.shorthand == NULL))
@@ -388,15 +387,9 @@ static void read_ping(struct parsing *p)
         field_refuse(&p->fields, "ping", "must be an object: {\"grace\": \"5m\"}");
         return;
     }
-    fields_check_known(&fields, job_ping_names, nothing);
-    int64_t grace_ms = field_duration(&fields, "grace", PING_GRACE_MS);
     p->job->spec.retry = default_retry(p->defaults->config); /* not used, but its row must be possible */
     p->job->spec.retry.max_attempts = 1;
-    p->job->spec.rules.ping_grace_ms = grace_ms;
-    json_key(&p->out, "ping");
-    json_object_begin(&p->out);
-    json_member_duration(&p->out, "grace", grace_ms);
-    json_object_end(&p->out);
+    ping_read(&p->fields, p->defaults, p->job, &p->out);
 }
 
 /* The parameters for the executor's check, once everything else is valid. */
@@ -563,7 +556,8 @@ static void warn_of_crowd(struct parsing *p)
 static void parse(struct parsing *p)
 {
     if (!adapt_texts(p->input) ||
-        !job_short_expand(p->input, p->defaults->registry, job_all_names, p->fields.errors, &p->form)) {
+        !job_short_expand(p->input, p->defaults->registry, job_all_names, p->fields.errors, &p->form) ||
+        !ping_set_schedule(p->input, &p->fields, &p->job->warnings)) {
         p->no_memory = true;
         return;
     }

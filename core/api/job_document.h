@@ -11,6 +11,7 @@
 enum job_list { JOB_LIST_EXCLUDE, JOB_LIST_ONLY, JOB_LIST_LOCKS, JOB_LIST_NOTIFY, JOB_LIST_VARIABLES, JOB_LIST_COUNT };
 
 #define JOB_NEEDS_LEVEL_2 "needs feature level 2; upgrade all nodes"
+#define JOB_NEEDS_LEVEL_3 "needs feature level 3; upgrade all nodes"
 
 struct job_document {
     /* Normalised JSON: known fields in a fixed order with defaults, shortest durations; without `enabled` and the
@@ -23,6 +24,7 @@ struct job_document {
     char (*node_tags)[NODE_TAG_TEXT_SIZE];
     const struct plugin_component *executor; /* NULL: the job reports by ping */
     struct plugin_params params; /* the config for the executor's own check; secret references are unresolved */
+    const char *ping_url;        /* that a job with `ping` brings; borrowed from the input; NULL: none */
     struct job_warnings warnings;
 };
 

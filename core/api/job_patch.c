@@ -4,6 +4,7 @@
 
 #include "api/job_document.h"
 #include "api/job_fields.h"
+#include "api/job_ping.h"
 #include "api/job_table.h"
 #include "api/masks.h"
 #include "run/params.h"
@@ -102,6 +103,7 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
     }
     drop_replaced_executor(registry, base, patch);
     drop_other_kind(registry, base, patch);
+    ping_drop_replaced(base, patch);
     drop_default_day_match(base, patch);
     cJSON *input = config_merge(base, patch);
     cJSON_Delete(base);

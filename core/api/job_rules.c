@@ -184,7 +184,9 @@ void rules_read(const struct fields *document, const cJSON *stored, const struct
     rules->disable_on_failure = read_int(r, "disable_on_failure");
     rules->deletes_after_last = field_choice(document, "after_last", 0);
     if (rules->deletes_after_last != 0)
-        json_member_string(out, "after_last", job_field_word("after_last", 1));
+        json_member_string(out, "after_last", job_field_word("after_last", (uint32_t)rules->deletes_after_last));
+    if (rules->deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS && defaults->feature_level < 3)
+        field_refuse(document, "after_last", "\"delete_on_success\" " JOB_NEEDS_LEVEL_3);
     rules->jitter_ms = read_duration(r, "jitter");
     rules->exclude = read_names(r, "exclude", JOB_CALENDARS_MAX, &job->lists[JOB_LIST_EXCLUDE]);
     rules->only = read_names(r, "only", JOB_CALENDARS_MAX, &job->lists[JOB_LIST_ONLY]);

@@ -22,7 +22,7 @@ static const char *const node_loss_words[] = {NODE_LOSS_TABLE(X) NULL};
 /* run/ finds the word in the document. */
 static const char *const lease_loss_words[] = {"cancel", JOB_LEASE_LOSS_CONTINUE, NULL};
 static const char *const depends_match_words[] = {"all", "any", NULL};
-static const char *const after_last_words[] = {"disable", "delete", NULL};
+static const char *const after_last_words[] = {"disable", "delete", "delete_on_success", NULL};
 
 #define OWN(text) .value = JOB_VALUE_OWN, .form = (text)
 #define CHOICE(list) .value = JOB_VALUE_CHOICE, .words = (list)
@@ -33,42 +33,42 @@ static const char *const after_last_words[] = {"disable", "delete", NULL};
 #define UNLIMITED(from, to) .value = JOB_VALUE_DURATION_OR_UNLIMITED, .least = (from), .most = (to)
 
 /* X(name, value, default, help) */
-#define JOB_FIELDS(X)                                                                                                                                                         \
-    X("name", OWN("text, required"), NULL,                                                                                                                                    \
-      "Unique name: 1 to 128 letters, digits, `.`, `_` and `-`. It must not begin with `.`, `-`, `job_` or `exec_`.")                                                         \
-    X("description", OWN("text"), NULL, "Text for people, at most 4,096 bytes.")                                                                                              \
-    X("schedule", OWN("text or list of texts, required"), NULL,                                                                                                               \
-      "When the job runs: a cron expression, `@daily`, `@every 5m`, `@at TIME`, `R/START/PERIOD` or `@manually`. A list has at most 16. A job with `depends_on` needs none.") \
-    X("timezone", OWN("time zone"), "scheduler.timezone", "Time zone of the schedule, such as `Europe/Berlin`.")                                                              \
-    X("dst_gap", CHOICE(dst_gap_words), "fire",                                                                                                                               \
-      "What happens to a time that the clock skips: the job runs at the end of the gap, or not.")                                                                             \
-    X("dst_overlap", CHOICE(dst_overlap_words), "first", "When the job runs if the clock shows a time twice.")                                                                \
-    X("day_match", CHOICE(day_match_words), "any",                                                                                                                            \
-      "Which days match if a cron expression restricts both day of month and day of week.")                                                                                   \
-    X("enabled", OWN("true or false"), "true", "`false`: the job runs only when it is triggered.")                                                                            \
-    X("executor", OWN("name"), NULL, "What runs the job: `shell`, `http` or another plugin.")                                                                                 \
-    X("config", OWN("map"), NULL, "Options of the executor. They may also stand beside the fields of the job.")                                                               \
-    X("timeout", DURATION(100, 365 * DAYS), "scheduler.execution_timeout",                                                                                                    \
-      "Longest time for one attempt. Then the node ends it with status `timeout`.")                                                                                           \
-    X("concurrency", CHOICE(concurrency_words), "forbid",                                                                                                                     \
-      "What happens if a run is due while another one is going: `forbid` skips the new one, `allow` starts it, "                                                              \
-      "`replace` cancels the old one, `queue` lets one wait and skips further ones, `queue_all` lets 1,000 wait.")                                                            \
-    X("max_concurrent", NUMBER(1, JOB_CONCURRENT_MAX), "1000", "Runs at the same time under `concurrency: allow`.")                                                           \
-    X("missed_run_policy", CHOICE(missed_words), "scheduler.missed_run_policy",                                                                                               \
-      "What happens to times that no node could run: run the latest, run all, or run none.")                                                                                  \
-    X("catchup_window", UNLIMITED(10 * SECONDS, 3650 * DAYS), "scheduler.catchup_window",                                                                                     \
-      "Age from which a missed time is dropped, and a run that waits for a node is skipped.")                                                                                 \
-    X("catchup_limit", NUMBER(1, CATCHUP_LIMIT_MAX), "scheduler.catchup_limit",                                                                                               \
-      "How many missed times `execute_all` runs at most: the newest.")                                                                                                        \
-    X("on_node_loss", CHOICE(node_loss_words), "retry",                                                                                                                       \
-      "What happens to an attempt whose node is lost: `retry` starts another one, `fail` does not.")                                                                          \
-    X("on_lease_loss", CHOICE(lease_loss_words), "cancel",                                                                                                                    \
-      "What a node does with the run when it has no contact to the leader: cancel it, or continue. A run that "                                                               \
-      "continues can overlap with its repetition on another node.")                                                                                                           \
-    X("retry_policy", OWN("map"), "scheduler.default_retry_policy", "When a failed attempt is repeated.")                                                                     \
-    X("tags", OWN("map of texts"), NULL, "Labels to filter jobs by: at most 64, such as `{team: backend}`.")                                                                  \
-    X("placement", OWN("`any`, `leader`, `all` or map"), "any",                                                                                                               \
-      "Which node runs the job: any, the leader, or each. `{tags: {disk: ssd}}` selects nodes by `cluster.tags`; "                                                            \
+#define JOB_FIELDS(X)                                                                                                                                                                         \
+    X("name", OWN("text, required"), NULL,                                                                                                                                                    \
+      "Unique name: 1 to 128 letters, digits, `.`, `_` and `-`. It must not begin with `.`, `-`, `job_` or `exec_`.")                                                                         \
+    X("description", OWN("text"), NULL, "Text for people, at most 4,096 bytes.")                                                                                                              \
+    X("schedule", OWN("text or list of texts, required"), NULL,                                                                                                                               \
+      "When the job runs: a cron expression, `@daily`, `@every 5m`, `@at TIME`, `R/START/PERIOD` or `@manually`. A list has at most 16. A job with `depends_on` or `ping.every` needs none.") \
+    X("timezone", OWN("time zone"), "scheduler.timezone", "Time zone of the schedule, such as `Europe/Berlin`.")                                                                              \
+    X("dst_gap", CHOICE(dst_gap_words), "fire",                                                                                                                                               \
+      "What happens to a time that the clock skips: the job runs at the end of the gap, or not.")                                                                                             \
+    X("dst_overlap", CHOICE(dst_overlap_words), "first", "When the job runs if the clock shows a time twice.")                                                                                \
+    X("day_match", CHOICE(day_match_words), "any",                                                                                                                                            \
+      "Which days match if a cron expression restricts both day of month and day of week.")                                                                                                   \
+    X("enabled", OWN("true or false"), "true", "`false`: the job runs only when it is triggered.")                                                                                            \
+    X("executor", OWN("name"), NULL, "What runs the job: `shell`, `http` or another plugin.")                                                                                                 \
+    X("config", OWN("map"), NULL, "Options of the executor. They may also stand beside the fields of the job.")                                                                               \
+    X("timeout", DURATION(100, 365 * DAYS), "scheduler.execution_timeout",                                                                                                                    \
+      "Longest time for one attempt. Then the node ends it with status `timeout`.")                                                                                                           \
+    X("concurrency", CHOICE(concurrency_words), "forbid",                                                                                                                                     \
+      "What happens if a run is due while another one is going: `forbid` skips the new one, `allow` starts it, "                                                                              \
+      "`replace` cancels the old one, `queue` lets one wait and skips further ones, `queue_all` lets 1,000 wait.")                                                                            \
+    X("max_concurrent", NUMBER(1, JOB_CONCURRENT_MAX), "1000", "Runs at the same time under `concurrency: allow`.")                                                                           \
+    X("missed_run_policy", CHOICE(missed_words), "scheduler.missed_run_policy",                                                                                                               \
+      "What happens to times that no node could run: run the latest, run all, or run none.")                                                                                                  \
+    X("catchup_window", UNLIMITED(10 * SECONDS, 3650 * DAYS), "scheduler.catchup_window",                                                                                                     \
+      "Age from which a missed time is dropped, and a run that waits for a node is skipped.")                                                                                                 \
+    X("catchup_limit", NUMBER(1, CATCHUP_LIMIT_MAX), "scheduler.catchup_limit",                                                                                                               \
+      "How many missed times `execute_all` runs at most: the newest.")                                                                                                                        \
+    X("on_node_loss", CHOICE(node_loss_words), "retry",                                                                                                                                       \
+      "What happens to an attempt whose node is lost: `retry` starts another one, `fail` does not.")                                                                                          \
+    X("on_lease_loss", CHOICE(lease_loss_words), "cancel",                                                                                                                                    \
+      "What a node does with the run when it has no contact to the leader: cancel it, or continue. A run that "                                                                               \
+      "continues can overlap with its repetition on another node.")                                                                                                                           \
+    X("retry_policy", OWN("map"), "scheduler.default_retry_policy", "When a failed attempt is repeated.")                                                                                     \
+    X("tags", OWN("map of texts"), NULL, "Labels to filter jobs by: at most 64, such as `{team: backend}`.")                                                                                  \
+    X("placement", OWN("`any`, `leader`, `all` or map"), "any",                                                                                                                               \
+      "Which node runs the job: any, the leader, or each. `{tags: {disk: ssd}}` selects nodes by `cluster.tags`; "                                                                            \
       "with `all: true` each of them runs it.")
 
 /* Those of feature level 2. A job has only the ones that were given. */
@@ -81,7 +81,8 @@ static const char *const after_last_words[] = {"disable", "delete", NULL};
     X("disable_on_failure", NUMBER(1, 1000), NULL,                                                                           \
       "The job is disabled after so many runs in a row that failed with all their retries.")                                 \
     X("after_last", CHOICE(after_last_words), "disable",                                                                     \
-      "What happens to the job after its last time or run: `delete` removes it once all runs have ended.")                   \
+      "What happens to the job after its last time or run: `delete` removes it once all runs have ended, "                   \
+      "`delete_on_success` only once the last one has succeeded.")                                                           \
     X("jitter", DURATION(0, DAYS), "0s",                                                                                     \
       "Delays each scheduled start by up to this time, always alike for the same time.")                                     \
     X("exclude", OWN("list of names"), NULL, "The job does not run at times in one of these calendars: at most 8.")          \
@@ -103,6 +104,8 @@ static const char *const after_last_words[] = {"disable", "delete", NULL};
       "The work runs elsewhere and reports to `ping_url`. Such a job has no executor, placement, locks and retries.")
 
 #define PING_FIELDS(X)                                                                                                 \
+    X("every", DURATION(SECONDS, 365 * DAYS), NULL,                                                                    \
+      "Instead of `schedule`: the next ping is due so long after the last one.")                                       \
     X("grace", DURATION(SECONDS, 7 * DAYS), "5m",                                                                      \
       "How late a ping may come. Without one, the run fails with the reason `no_ping`.")
 
@@ -120,7 +123,7 @@ static const char *const after_last_words[] = {"disable", "delete", NULL};
     X("last_run", ANSWER, NULL, "Scheduled time of the newest run that ended and was not skipped.")                     \
     X("last_status", ANSWER, NULL, "Status of that run.")                                                               \
     X("running", ANSWER, NULL, "Number of runs that are going.")                                                        \
-    X("ping_url", ANSWER, NULL, "Where the work of a job with `ping` reports.")                                         \
+    X("ping_url", ANSWER, NULL, "Where the work of a job with `ping` reports. A new job that brings one keeps it.")     \
     X("held", ANSWER, NULL, "Why this node cannot read the schedule, for example a missing time zone file.")            \
     X("warnings", ANSWER, NULL, "After a change: what is allowed in the job, but often not meant.")
 

@@ -90,20 +90,42 @@ routes:
   GET /ping/{key}:
     id: ping
     summary: The work of a job was successful
+    query:
+      rid: text - the same in all pings of one run
     "200": text/plain
   POST /ping/{key}:
     id: pingWithOutput
     summary: The work of a job was successful; the body is its output
     body?: application/octet-stream - of any type
+    query:
+      rid: text - the same in all pings of one run
+    "200": text/plain
+  PUT /ping/{key}:
+    id: pingByPut
+    summary: The same as POST
+    body?: application/octet-stream - of any type
+    query:
+      rid: text - the same in all pings of one run
     "200": text/plain
   GET /ping/{key}/{result}:
     id: pingResult
     summary: The work of a job has begun, or has ended with this result
+    query:
+      rid: text - the same in all pings of one run
     "200": text/plain
   POST /ping/{key}/{result}:
     id: pingResultWithOutput
     summary: The work of a job has begun, or has ended with this result; the body is its output
     body?: application/octet-stream - of any type
+    query:
+      rid: text - the same in all pings of one run
+    "200": text/plain
+  PUT /ping/{key}/{result}:
+    id: pingResultByPut
+    summary: The same as POST
+    body?: application/octet-stream - of any type
+    query:
+      rid: text - the same in all pings of one run
     "200": text/plain
 
   # --- the cluster ---
@@ -262,6 +284,12 @@ routes:
   POST /api/v1/jobs/{job}/disable:
     id: disableJob
     summary: Stop the schedule of a job
+    takes: If-Match Idempotency-Key
+    "200": Job
+    sends: ETag Idempotency-Replayed
+  POST /api/v1/jobs/{job}/renew-ping-url:
+    id: renewPingUrl
+    summary: Give a job another ping_url; the old one stops working
     takes: If-Match Idempotency-Key
     "200": Job
     sends: ETag Idempotency-Replayed

@@ -1,10 +1,34 @@
 /* /ping/{key}: reports of jobs that run elsewhere. The key in the path is the secret, so these requests need no token.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "api/api_internal.h"
+#include "base/codec.h"
 
-enum { EXIT_CODE_MAX = 255, BODY_MAX = 256 };
+enum { EXIT_CODE_MAX = 255, BODY_MAX = 256, RID_SIZE = 256, HEADERS_SIZE = 96 };
+
+static const char prefix[] = "/ping/";
+
+static bool is_ping(const struct http_request *request)
+{
+    return request->path.size >= sizeof prefix && memcmp(request->path.data, prefix, sizeof prefix - 1) == 0;
+}
+
+/* One byte more shows whether the part ends within a character. */
+size_t api_kept_part(const struct http_request *request)
+{
+    return is_ping(request) ? PING_OUTPUT_MAX + 1 : 0;
+}
+
+const struct http_request *ping_trim_path(const struct http_request *request, struct http_request *copy)
+{
+    if (!is_ping(request) || ((const char *)request->path.data)[request->path.size - 1] != '/')
+        return request;
+    *copy = *request;
+    copy->path.size--;
+    return copy;
+}
 
 /* The last part of the path: start, fail, log, or an exit code. False: it is none of these. */
 static bool parse_kind(struct bytes text, struct ping *ret)
@@ -64,15 +88,36 @@ static void on_outcome(struct operation *operation, const struct outcome *outcom
 {
     struct buffer body;
     struct error err;
-    if (operation_check(outcome, "no job has this ping_url", &err) != STATUS_OK) {
+    char headers[HEADERS_SIZE];
+    bool is_full = outcome->status == STATUS_OK && outcome->result.status == STATUS_TOO_MANY;
+    const char *why =
+        is_full ? "as many runs as max_concurrent allows have started and not ended" : "no job has this ping_url";
+    if (operation_check(outcome, why, &err) != STATUS_OK) {
         operation_refuse(operation, &err);
         return;
     }
     buffer_init(&body, BODY_MAX);
     buffer_append_string(&body, "OK\n");
-    answer_bytes(operation->api, operation->token, 200, "text/plain; charset=utf-8", &body,
-                 "Cache-Control: no-store\r\n");
+    (void)snprintf(headers, sizeof headers, "Cache-Control: no-store\r\nPing-Body-Limit: %d\r\n", 2 * PING_OUTPUT_MAX);
+    answer_bytes(operation->api, operation->token, 200, "text/plain; charset=utf-8", &body, headers);
     operation_end(operation);
+}
+
+/* Any text is a rid. One that cannot be read counts as none, because the ping matters more. */
+static int64_t rid_of(const struct http_request *request)
+{
+    char text[RID_SIZE];
+    enum status status = STATUS_OK;
+    if (!http_query_get(request, "rid", text, sizeof text, &status) || status != STATUS_OK || text[0] == '\0')
+        return 0;
+    return (int64_t)(hash64(0, text, strlen(text)) | UINT64_C(1) << 62);
+}
+
+static struct bytes tail_of(struct bytes body, size_t head_size)
+{
+    return body.size == head_size
+               ? (struct bytes){NULL, 0}
+               : utf8_last((struct bytes){(const char *)body.data + head_size, body.size - head_size}, PING_OUTPUT_MAX);
 }
 
 static void propose(struct api *api, const struct http_request *request, struct ping *ping)
@@ -81,13 +126,18 @@ static void propose(struct api *api, const struct http_request *request, struct 
     struct error err;
     ping->output =
         (struct bytes){request->body.data, utf8_cut(request->body.data, request->body.size, PING_OUTPUT_MAX)};
-    ping->output_bytes = request->body.size;
+    ping->output_bytes = request->body.size + request->body_left_out;
+    if (cluster_feature_level(api->config.cluster) >= 3) {
+        ping->tail = tail_of(request->body, ping->output.size);
+        ping->rid = rid_of(request);
+    }
     ping_encode(ping, command);
     struct operation *operation = operation_begin(api, request, on_outcome, NULL, NULL);
     if (operation != NULL && operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(command), &err) != STATUS_OK)
         operation_refuse(operation, &err);
 }
 
+/* A node that is shutting down still takes pings, because senders know no other node. */
 void handle_ping(void *arg, const struct http_request *request, const struct route_match *match)
 {
     struct api *api = arg;
@@ -96,9 +146,7 @@ void handle_ping(void *arg, const struct http_request *request, const struct rou
     struct ping ping = {.execution = scheduler_new_id(api->config.scheduler, now_ms)};
     struct bytes kind = match->param_count > 1 ? match->params[1] : (struct bytes){"", 0};
     enum status status = STATUS_OK;
-    if (api->draining)
-        status = error_set(&err, STATUS_SHUTTING_DOWN, "this node is shutting down; ask another node");
-    else if (!parse_kind(kind, &ping))
+    if (!parse_kind(kind, &ping))
         status =
             error_set(&err, STATUS_NOT_FOUND,
                       "behind the key of a ping_url stands nothing, or /start, /fail, /log or an exit code from 0 to "

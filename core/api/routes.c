@@ -11,8 +11,10 @@ const struct route api_routes[] = {
 
     {METHOD_GET, "/ping/:key", handle_ping, ROUTE_SECRET_PATH},
     {METHOD_POST, "/ping/:key", handle_ping, ROUTE_SECRET_PATH},
+    {METHOD_PUT, "/ping/:key", handle_ping, ROUTE_SECRET_PATH},
     {METHOD_GET, "/ping/:key/:result", handle_ping, ROUTE_SECRET_PATH},
     {METHOD_POST, "/ping/:key/:result", handle_ping, ROUTE_SECRET_PATH},
+    {METHOD_PUT, "/ping/:key/:result", handle_ping, ROUTE_SECRET_PATH},
 
     {METHOD_GET, "/api/v1/cluster/status", handle_cluster_status, ROLE_VIEWER},
     {METHOD_POST, "/api/v1/cluster/join", handle_cluster_join, ROLE_ADMINISTRATOR},
@@ -41,6 +43,7 @@ const struct route api_routes[] = {
     {METHOD_POST, "/api/v1/jobs/:job/trigger", handle_job_trigger, ROLE_OPERATOR},
     {METHOD_POST, "/api/v1/jobs/:job/enable", handle_job_enable, ROLE_OPERATOR},
     {METHOD_POST, "/api/v1/jobs/:job/disable", handle_job_disable, ROLE_OPERATOR},
+    {METHOD_POST, "/api/v1/jobs/:job/renew-ping-url", handle_job_renew, ROLE_EDITOR},
     {METHOD_GET, "/api/v1/jobs/:job/upcoming", handle_job_upcoming, ROLE_VIEWER},
     {METHOD_GET, "/api/v1/jobs/:job/missed", handle_job_missed, ROLE_VIEWER},
     {METHOD_GET, "/api/v1/jobs/:job/attention", handle_job_attention, ROLE_VIEWER},

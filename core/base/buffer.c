@@ -278,6 +278,17 @@ static size_t ascii_size(const uint8_t *bytes, size_t size)
     return at;
 }
 
+struct bytes utf8_last(struct bytes text, size_t max)
+{
+    const uint8_t *data = text.data;
+    if (text.size <= max)
+        return text;
+    size_t at = text.size - max;
+    for (int i = 0; i < 3 && at < text.size && (data[at] & 0xc0) == 0x80; i++)
+        at++;
+    return (struct bytes){data + at, text.size - at};
+}
+
 bool utf8_valid(const void *data, size_t size, size_t *ret_at)
 {
     const uint8_t *bytes = data;

@@ -53,6 +53,7 @@ enum {
     TRAILING_BYTES = 256 << 20,
     SWEEP_DELETE_MAX = 512,     /* executions deleted by one entry */
     SWEEP_EXAMINE_MAX = 4096,   /* executions read by the same entry */
+    HISTORY_SEARCH_MAX = 1000,  /* newest runs of a job among which retention keeps its newest success and failure */
     PROPOSE_DEADLINE_MS = 5000, /* after that the client gets 504 OUTCOME_UNKNOWN */
     /* Election timeouts without a leader before "no quorum" is reported: an election may take some. */
     NO_QUORUM_ELECTIONS = 3,
@@ -115,7 +116,7 @@ enum {
     JOB_STRIKES_MAX = 2, /* within STRIKE_HOURS; then the job is quarantined */
     STRIKE_HOURS = 24,
     PLUGIN_JOBS_MAX = 3,         /* quarantined jobs of one version of a plugin; then that version is, too */
-    PING_OUTPUT_MAX = 10 * 1024, /* kept of what comes with a ping, and of all that came before a run's last ping */
+    PING_OUTPUT_MAX = 10 * 1024, /* kept of the beginning, and of the end, of what comes with the pings of a run */
     CAPTURED_OUTPUT_MAX = 64 << 20,
     RUN_QUEUE_MAX = 65536,          /* commands waiting for one dispatcher */
     RUN_ATTEMPTS_MAX = 65536,       /* attempts that one node holds; it hands further ones back */
@@ -128,6 +129,7 @@ enum {
     HTTP_TARGET_MAX = 8 * 1024,
     HTTP_CONTENT_LENGTH_DIGITS_MAX = 18,
     HTTP_CHUNK_SIZE_MAX = 1 << 28,
+    HTTP_CUT_BODY_MAX = 1 << 28, /* of a body whose middle the server discards */
     HTTP_CHUNK_EXTENSION_MAX = 256,
     HTTP_TRAILER_MAX = 4096,
     HTTP_OUTPUT_QUEUE_MAX = 256 * 1024,

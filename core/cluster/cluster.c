@@ -586,6 +586,11 @@ int64_t cluster_leader_contact_ms(const struct cluster *cluster)
     return consensus_contact_ms(cluster->consensus);
 }
 
+int64_t cluster_followed_ms(const struct cluster *cluster)
+{
+    return consensus_followed_ms(cluster->consensus);
+}
+
 uint32_t cluster_feature_level_agreed(const struct cluster *cluster)
 {
     return membership_level_agreed(cluster->membership);

@@ -36,6 +36,8 @@ int64_t cluster_clock_tolerance_ms(const struct cluster *cluster);
 uint32_t cluster_feature_level(const struct cluster *cluster);
 /* The feature level in force, or a newer one that all members support and that is about to be in force. Loop thread. */
 uint32_t cluster_feature_level_agreed(const struct cluster *cluster);
+/* Since the last message of another leader, also on the leader; -1: there was none since the start. */
+int64_t cluster_followed_ms(const struct cluster *cluster);
 /* Whether this node, as leader, may use its clock for decisions. */
 bool cluster_clock_agrees(const struct cluster *cluster);
 

@@ -76,6 +76,7 @@ struct config {
         int64_t min_free_bytes;
         int64_t execution_retention_ms;
         uint32_t executions_per_job;
+        uint32_t executions_kept;
         int64_t executions_max_bytes;
     } storage;
     struct {

@@ -120,6 +120,8 @@ const struct raft_member *consensus_member(const struct consensus *consensus, ui
 const struct raft_member *consensus_member_called(const struct raft_conf *conf, const char *name);
 /* Time since the leader last sent something to this node; 0: this node leads; -1: never since the start. Cheap. */
 int64_t consensus_contact_ms(const struct consensus *consensus);
+/* Since the last message of another leader, also on the leader; -1: there was none since the start. */
+int64_t consensus_followed_ms(const struct consensus *consensus);
 int64_t consensus_started_ms(const struct consensus *consensus); /* time since consensus_open */
 
 /* --- requests --- */

@@ -14,7 +14,7 @@ void contact_begin(struct consensus *consensus)
 
 void contact_heard(struct consensus *consensus)
 {
-    consensus->contact.heard_ns = consensus_monotonic_ns(consensus);
+    consensus->contact.heard_ns = consensus->contact.followed_ns = consensus_monotonic_ns(consensus);
 }
 
 /* Uses the links that this node has opened, so it knows to whom it can send. */
@@ -98,6 +98,12 @@ int64_t consensus_contact_ms(const struct consensus *consensus)
     if (consensus->contact.heard_ns == 0)
         return -1;
     return (int64_t)((consensus_monotonic_ns(consensus) - consensus->contact.heard_ns) / NS_PER_MS);
+}
+
+int64_t consensus_followed_ms(const struct consensus *consensus)
+{
+    uint64_t followed_ns = consensus->contact.followed_ns;
+    return followed_ns == 0 ? -1 : (int64_t)((consensus_monotonic_ns(consensus) - followed_ns) / NS_PER_MS);
 }
 
 bool contact_has_leader(const struct consensus *consensus)

@@ -14,6 +14,7 @@ struct contact {
     uint64_t started_ns;
     /* Monotonic time of the leader's last message, or when this node last led; 0: never since the start. */
     uint64_t heard_ns;
+    uint64_t followed_ns;   /* of the last message of another leader; 0: none since the start */
     uint64_t leaderless_ns; /* since when no leader is known; 0: one is known */
     /* No majority: the links to it are down, it stopped answering this node as leader, or no leader was found for
      * NO_QUORUM_ELECTIONS timeouts. */

@@ -46,6 +46,7 @@ int run_job_delete(struct invocation *invocation);
 int run_job_trigger(struct invocation *invocation);
 int run_job_enable(struct invocation *invocation);
 int run_job_disable(struct invocation *invocation);
+int run_job_renew_ping_url(struct invocation *invocation);
 int run_job_upcoming(struct invocation *invocation);
 int run_job_missed(struct invocation *invocation);
 int run_validate_schedule(struct invocation *invocation);

@@ -161,10 +161,12 @@ static int check_complete(const struct arguments *arguments)
     const char *missing = NULL;
     if (!arguments_has(arguments, "name"))
         missing = "--name";
-    else if (!arguments_has(arguments, "schedule") && !arguments_has(arguments, "depends-on"))
+    else if (!arguments_has(arguments, "schedule") && !arguments_has(arguments, "depends-on") &&
+             !arguments_has(arguments, "ping-every"))
         missing = "--schedule: \"0 9 * * 1-5\", \"@every 5m\" or \"@manually\", say";
     else if (!arguments_has(arguments, "command") && !arguments_has(arguments, "webhook") &&
-             !arguments_has(arguments, "executor") && !arguments_has(arguments, "ping"))
+             !arguments_has(arguments, "executor") && !arguments_has(arguments, "ping") &&
+             !arguments_has(arguments, "ping-every"))
         missing = "--command, --webhook or --executor";
     return missing == NULL ? EXIT_CODE_OK : complain_usage("job create needs %s", missing);
 }

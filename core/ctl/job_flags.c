@@ -198,6 +198,7 @@ void job_flag_field(const char *flag, char out[JOB_FLAG_FIELD_SIZE])
         {"tag", "/tags"},
         {"lock", "/locks"},
         {"ping", "/ping/grace"},
+        {"ping-every", "/ping/every"},
         {"placement-tag", "/placement/tags"},
         {"command", "/config/command"},
         {"env", "/config/env"},

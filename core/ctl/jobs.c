@@ -384,7 +384,7 @@ int run_job_delete(struct invocation *invocation)
     return for_each_job(invocation, delete_job);
 }
 
-static int switch_job(struct invocation *invocation, const char *text, bool enable)
+static int post_to_job(struct invocation *invocation, const char *text, const char *action, const char *done)
 {
     char reference[REFERENCE_SIZE];
     struct buffer path;
@@ -392,25 +392,25 @@ static int switch_job(struct invocation *invocation, const char *text, bool enab
     int code = resolve_job(invocation, text, reference);
     if (code != EXIT_CODE_OK)
         return code;
-    api_path(&path, "jobs", reference, enable ? "/enable" : "/disable");
+    api_path(&path, "jobs", reference, action);
     code =
         rest_json(invocation, NULL, &(struct request){.method = "POST", .path = path.data, .once = true}, &job, NULL);
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    code = show_job_done(invocation, job, enable ? "enabled" : "disabled");
+    code = show_job_done(invocation, job, done);
     cJSON_Delete(job);
     return code;
 }
 
 static int enable_job(struct invocation *invocation, const char *text)
 {
-    return switch_job(invocation, text, true);
+    return post_to_job(invocation, text, "/enable", "enabled");
 }
 
 static int disable_job(struct invocation *invocation, const char *text)
 {
-    return switch_job(invocation, text, false);
+    return post_to_job(invocation, text, "/disable", "disabled");
 }
 
 int run_job_enable(struct invocation *invocation)
@@ -421,6 +421,16 @@ int run_job_enable(struct invocation *invocation)
 int run_job_disable(struct invocation *invocation)
 {
     return for_each_job(invocation, disable_job);
+}
+
+static int renew_ping_url(struct invocation *invocation, const char *text)
+{
+    return post_to_job(invocation, text, "/renew-ping-url", "has a new ping URL");
+}
+
+int run_job_renew_ping_url(struct invocation *invocation)
+{
+    return for_each_job(invocation, renew_ping_url);
 }
 
 /* --- upcoming, validate-schedule --- */

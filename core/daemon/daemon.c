@@ -552,6 +552,7 @@ static enum status open_scheduler(struct node *node, struct error *err)
         .retention_ms = config->storage.execution_retention_ms,
         .audit_retention_ms = config->auth.audit_retention_ms,
         .executions_per_job = config->storage.executions_per_job,
+        .executions_kept = config->storage.executions_kept,
         .executions_max_bytes = (uint64_t)config->storage.executions_max_bytes,
         .selects = leader_selects_job,
         .arg = node->cluster,
@@ -620,6 +621,7 @@ static enum status open_runner(struct node *node, struct error *err)
         .replicated_output_bytes = config->output.replicated_bytes,
         .captured_output_bytes = config->output.captured_bytes,
         .output_retention_ms = config->output.retention_ms,
+        .keeps_newest_output = config->storage.executions_kept > 0,
         .trace_sample_rate = node->trace != NULL ? config->tracing.sample_rate_thousandths : 0,
         .keys = node->keys,
     };
@@ -680,6 +682,7 @@ static enum status open_server(struct node *node, struct error *err)
         .handler_arg = node->api,
         .admit = config->auth.enabled ? api_admit : NULL,
         .admit_arg = node->api,
+        .kept_part = api_kept_part,
         .problem = api_problem,
         .problem_arg = node->api,
         .common_headers = api_common_headers,

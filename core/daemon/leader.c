@@ -55,6 +55,8 @@ static void on_lead(void *arg, bool leading)
     leader->leads = leading;
     scheduler_lead(leader->scheduler, leading);
     backup_job_lead(&leader->backup);
+    if (leading)
+        outage_watch_begin(&leader->outages, leader->cluster);
     uint32_t count = leading ? scheduler_node_names(leader->scheduler, nodes) : 0;
     for (uint32_t i = 0; i < count; i++)
         if (!cluster_has_member(leader->cluster, nodes[i]))
@@ -87,18 +89,20 @@ static bool propose(struct leader *leader, const struct scheduler_command *comma
 }
 
 /* Tells the scheduler the difference between the wall clock and the log's time stamps. Logs once when all schedules
- * have followed a step of the clock. */
-static void follow_clock(struct leader *leader)
+ * have followed a step of the clock. Returns when to call it again. */
+static int64_t follow_clock(struct leader *leader, const struct cluster_status *cluster, int64_t now)
 {
     struct scheduler_step step;
     struct scheduler_clock clock = {.stamp_ahead_ms = cluster_stamp_ahead_ms(leader->cluster),
                                     .tolerance_ms = cluster_clock_tolerance_ms(leader->cluster),
-                                    .feature_level = cluster_feature_level(leader->cluster)};
+                                    .feature_level = cluster_feature_level(leader->cluster),
+                                    .refuses_pings = outage_refuses_pings(cluster)};
     scheduler_follow_clock(leader->scheduler, &clock);
     if (scheduler_clock_stepped(leader->scheduler, &step))
         LOG_WARN("the wall clock was set back: schedules follow the new time", LOG_MS("back", step.back_ms),
                  LOG_U64("jobs", step.jobs),
                  LOG_HINT("if the new time is wrong, set the clock of this machine (timedatectl)"));
+    return outage_watch_look(&leader->outages, leader->scheduler, &clock, now);
 }
 
 enum { REFUSED_RETRY_MS = 1000 };
@@ -114,13 +118,14 @@ static int64_t on_run(void *arg, int64_t now)
     if (!cluster_clock_agrees(leader->cluster))
         return now + REFUSED_RETRY_MS; /* no slot is due by a wrong clock; the next heartbeat calls earlier */
     cluster_status_get(leader->cluster, &cluster);
-    follow_clock(leader);
+    int64_t look = follow_clock(leader, &cluster, now);
     uint32_t count = scheduler_run(leader->scheduler, now, cluster.disk != DISK_CRITICAL, &commands);
     for (uint32_t i = 0; i < count; i++)
         taken = propose(leader, &commands[i]) && taken;
     int64_t next = scheduler_next_ms(leader->scheduler);
     if ((!taken || cluster.disk == DISK_CRITICAL) && next < now + REFUSED_RETRY_MS)
         next = now + REFUSED_RETRY_MS; /* no space on the disk: do not retry in a loop */
+    next = look < next ? look : next;
     int64_t backup = backup_job_step(&leader->backup, now);
     return backup < next ? backup : next;
 }

@@ -7,6 +7,7 @@
 #include "backup/job.h"
 #include "cluster/cluster.h"
 #include "cluster/node.h"
+#include "daemon/outage_watch.h"
 #include "scheduler/scheduler.h"
 
 struct leader {
@@ -17,6 +18,7 @@ struct leader {
     bool leads;
     const struct clock *clock;
     struct backup_job backup;
+    struct outage_watch outages;
     bool holds_slots; /* this node is alone and stops: its next start decides the slots that are due */
 };
 

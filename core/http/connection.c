@@ -68,6 +68,7 @@ static void release_body(struct connection *connection)
     connection->server->bodies_bytes -= connection->body.size;
     buffer_deinit(&connection->body);
     buffer_deinit(&connection->head);
+    connection->body_left_out = 0;
 }
 
 static void release_input(struct connection *connection)
@@ -219,6 +220,7 @@ static void dispatch(struct connection *connection, struct request_head *head, s
     request->peer = connection->is_pipe ? NULL : connection->address;
     request->is_late = server_is_late(server);
     request->body = body;
+    request->body_left_out = connection->body_left_out;
     connection->accepts_gzip = http_accepts_gzip(request);
     memcpy(request->request_id, connection->request_id, sizeof request->request_id);
     connection->scan = (struct request_scan){0};
@@ -251,13 +253,18 @@ static const struct request_reject bodies_too_large = {STATUS_OVERLOADED, 503,
                                                        "too many bytes of bodies are being received"};
 static const struct request_reject no_memory = {STATUS_OVERLOADED, 503, "no memory for the request"};
 
+static uint64_t body_limit(const struct connection *connection)
+{
+    return connection->body_part > 0 ? HTTP_CUT_BODY_MAX : connection->server->config.limits.max_body_bytes;
+}
+
 static bool begin_body(struct connection *connection, const struct request_head *head, struct bytes block,
                        bool has_begun)
 {
     struct http_server *server = connection->server;
     buffer_init(&connection->head, HTTP_HEADER_BYTES_MAX + 1); /* one byte more for the NUL */
     buffer_append(&connection->head, block.data, block.size);
-    buffer_init(&connection->body, server->config.limits.max_body_bytes + 1);
+    buffer_init(&connection->body, body_limit(connection) + 1);
     if (connection->head.failed != STATUS_OK) {
         connection_refuse(connection, &no_memory);
         return false;
@@ -297,7 +304,9 @@ static bool take_head(struct connection *connection, struct bytes block, size_t 
         memcpy(connection->request_id, head->request.request_id, sizeof connection->request_id);
     else
         make_request_id(connection);
-    if (head->content_length > server->config.limits.max_body_bytes) {
+    bool has_body = head->is_chunked || head->content_length > 0;
+    connection->body_part = has_body && server->config.kept_part != NULL ? server->config.kept_part(&head->request) : 0;
+    if (head->content_length > body_limit(connection)) {
         connection_refuse(connection, &body_too_large);
         return false;
     }
@@ -340,12 +349,25 @@ static bool take_body(struct connection *connection, const char *data, size_t si
     struct buffer *body = &connection->body;
     if (connection->is_chunked)
         return chunk_decode(&connection->chunks, &connection->witness, data, size,
-                            connection->server->config.limits.max_body_bytes, body, ret_used, ret_why);
-    uint64_t missing = connection->body_expected - body->size;
+                            body_limit(connection) - connection->body_left_out, body, ret_used, ret_why);
+    uint64_t missing = connection->body_expected - connection->body_left_out - body->size;
     *ret_used = size < missing ? size : (size_t)missing;
     buffer_append(body, data, *ret_used);
     *ret_why = no_memory;
     return body->failed == STATUS_OK;
+}
+
+/* Discards what lies between the first and the last `body_part` bytes. */
+static void cut_body(struct connection *connection)
+{
+    struct buffer *body = &connection->body;
+    size_t part = connection->body_part;
+    if (part == 0 || body->size <= 2 * part)
+        return;
+    memmove(body->data + part, body->data + body->size - part, part);
+    connection->body_left_out += body->size - 2 * part;
+    body->size = 2 * part;
+    body->data[body->size] = '\0';
 }
 
 static size_t step_body(struct connection *connection, const char *data, size_t size)
@@ -354,6 +376,7 @@ static size_t step_body(struct connection *connection, const char *data, size_t 
     struct request_reject why;
     size_t used = 0, before = connection->body.size;
     bool is_good = take_body(connection, data, size, &used, &why);
+    cut_body(connection);
     server->bodies_bytes += connection->body.size - before;
     if (is_good && server->bodies_bytes > server->config.limits.max_bodies_total_bytes) {
         why = bodies_too_large;
@@ -364,8 +387,9 @@ static size_t step_body(struct connection *connection, const char *data, size_t 
         connection_refuse(connection, &why);
         return 0;
     }
-    bool is_whole = connection->is_chunked ? connection->chunks.state == CHUNK_DONE
-                                           : connection->body.size == connection->body_expected;
+    bool is_whole = connection->is_chunked
+                        ? connection->chunks.state == CHUNK_DONE
+                        : connection->body.size + connection->body_left_out == connection->body_expected;
     if (is_whole)
         dispatch_kept(connection);
     return used;

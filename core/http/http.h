@@ -53,6 +53,7 @@ struct http_request {
     const struct http_header *headers;
     size_t header_count;
     struct bytes body;
+    uint64_t body_left_out; /* bytes that are missing in the middle of `body`; see `kept_part` */
     /* The request waited for more than HTTP_WAIT_MAX_MS, because the server is overloaded: respond with 503, which
      * costs little. The server does not mark all that have waited so long, so that some succeed. */
     bool is_late;
@@ -120,6 +121,9 @@ struct http_server_config {
      * NULL: every body is accepted. */
     bool (*admit)(void *arg, const struct http_request *request);
     void *admit_arg;
+    /* Called like `admit`. Not 0: the body may have HTTP_CUT_BODY_MAX bytes, of which the server keeps at least so many
+     * at the beginning and at the end. May be NULL. */
+    size_t (*kept_part)(const struct http_request *request);
     /* Appends headers for every response, such as "X-Chronos-Node: a\r\nX-Chronos-Applied-Index: 7\r\n"; may be
      * NULL. */
     void (*common_headers)(void *arg, struct buffer *out);

@@ -93,6 +93,8 @@ struct connection {
     struct request_witness witness;
     struct chunk_decoder chunks;
     uint64_t body_expected, body_started_ms;
+    uint64_t body_left_out; /* discarded so far */
+    size_t body_part;       /* see `kept_part`; 0: the whole body is kept */
 
     bool is_pipe, is_reading, is_admitted, is_loopback, has_address, is_peer_done, is_shutdown_sent;
     /* of the current request: */

@@ -123,7 +123,8 @@ static void expire_bodies(struct http_server *server, uint64_t now)
     for (struct list *at = l->next, *next; at != l; at = next) {
         struct connection *connection = CONNECTION_OF(at, deadline_link);
         next = at->next;
-        if (connection->deadline_ms + connection->body.size * 1000 / HTTP_BODY_RATE_MIN <= now)
+        if (connection->deadline_ms + (connection->body.size + connection->body_left_out) * 1000 / HTTP_BODY_RATE_MIN <=
+            now)
             connection_expire(connection);
     }
 }

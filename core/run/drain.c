@@ -20,10 +20,11 @@ static void on_closed(uv_handle_t *handle)
 void runner_close_handles(struct runner *runner, void (*closed)(void *arg), void *arg)
 {
     struct runner_handles *handles = runner->handles;
-    uv_handle_t *all[] = {
-        (uv_handle_t *)&handles->wakeup, (uv_handle_t *)&handles->deadlines, (uv_handle_t *)&handles->retry,
-        (uv_handle_t *)&handles->watch,  (uv_handle_t *)&handles->drain,     (uv_handle_t *)&handles->lease,
-        (uv_handle_t *)&handles->starts, (uv_handle_t *)&handles->reports,   (uv_handle_t *)&handles->outbox};
+    uv_handle_t *all[] = {(uv_handle_t *)&handles->wakeup, (uv_handle_t *)&handles->deadlines,
+                          (uv_handle_t *)&handles->retry,  (uv_handle_t *)&handles->watch,
+                          (uv_handle_t *)&handles->drain,  (uv_handle_t *)&handles->lease,
+                          (uv_handle_t *)&handles->starts, (uv_handle_t *)&handles->reports,
+                          (uv_handle_t *)&handles->outbox, (uv_handle_t *)&handles->sweep};
     attempts_stop_posting(&runner->attempts);
     runner->handles = NULL;
     handles->closed = closed;
@@ -135,6 +136,7 @@ void drain_step(struct runner *runner)
     }
     if (runner->stage == RUNNER_FLUSHING && atomic_load(&runner->writer_stopped)) {
         runner->stage = RUNNER_CLOSING;
+        output_retention_end(runner);
         runner_close_handles(runner, on_all_closed, runner);
     }
 }

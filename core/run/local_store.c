@@ -157,14 +157,68 @@ enum status local_delete_outbox(struct local_store *local, struct store_txn *txn
     return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* a full disk may have prevented the put */
 }
 
-enum status local_sweep_output(struct local_store *local, struct store_txn *txn, int64_t before_ms, uint64_t max,
-                               uint64_t *ret_count, struct error *err)
+/* The lowest id of that time: ids begin with 48 bits of milliseconds. */
+static struct id first_id_at(int64_t ms)
 {
-    uint8_t stamp[8], end[6]; /* ids begin with 48 bits of milliseconds */
-    store_be64(stamp, (uint64_t)(before_ms > 0 ? before_ms : 0));
-    memcpy(end, stamp + 2, sizeof end);
-    return store_delete_range(txn, local->output, (struct bytes){NULL, 0}, (struct bytes){end, sizeof end}, max,
-                              ret_count, err);
+    struct id id = {{0}};
+    store_be64(id.bytes, (uint64_t)(ms > 0 ? ms : 0) << 16);
+    return id;
+}
+
+static struct id id_after(struct id id)
+{
+    for (size_t i = sizeof id.bytes; i > 0 && ++id.bytes[i - 1] == 0; i--)
+        continue;
+    return id;
+}
+
+/* Lowers *end to the first execution that stays, or that is one too many for this step. */
+static enum status find_kept(struct local_store *local, struct store_txn *txn, const struct local_sweep *sweep,
+                             uint64_t *budget, struct id *end, bool *ret_is_kept, struct error *err)
+{
+    struct store_cursor cursor = {0};
+    struct bytes key, row;
+    enum status status = store_cursor_open(txn, local->output, &cursor, err);
+    for (struct id at = sweep->from; status == STATUS_OK; at = id_after(at), (*budget)--) {
+        status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, (struct bytes){at.bytes, sizeof at.bytes}, &key,
+                                   &row, err);
+        if (status != STATUS_OK || key.size < sizeof at.bytes || memcmp(key.data, end->bytes, sizeof end->bytes) >= 0)
+            break;
+        memcpy(at.bytes, key.data, sizeof at.bytes);
+        *ret_is_kept = *budget > 0 && sweep->keeps(sweep->arg, &at);
+        if (*ret_is_kept || *budget == 0) {
+            *end = at;
+            *budget -= *ret_is_kept;
+            break;
+        }
+    }
+    store_cursor_close(&cursor);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status local_sweep_output(struct local_store *local, struct store_txn *txn, struct local_sweep *sweep,
+                               uint64_t max, uint64_t *ret_count, bool *ret_more, struct error *err)
+{
+    const struct id last = first_id_at(sweep->before_ms);
+    enum status status = STATUS_OK;
+    *ret_count = 0;
+    for (uint64_t budget = max; budget > 0 && *ret_count < max && id_compare(&sweep->from, &last) < 0;) {
+        struct id end = last;
+        uint64_t count = 0;
+        bool is_kept = false;
+        if (sweep->keeps != NULL)
+            status = find_kept(local, txn, sweep, &budget, &end, &is_kept, err);
+        if (status == STATUS_OK && id_compare(&sweep->from, &end) < 0)
+            status = store_delete_range(txn, local->output, (struct bytes){sweep->from.bytes, sizeof sweep->from.bytes},
+                                        (struct bytes){end.bytes, sizeof end.bytes}, max - *ret_count, &count, err);
+        if (status != STATUS_OK)
+            return status;
+        *ret_count += count;
+        if (*ret_count < max) /* otherwise rows before `end` may be left */
+            sweep->from = is_kept ? id_after(end) : end;
+    }
+    *ret_more = id_compare(&sweep->from, &last) < 0;
+    return STATUS_OK;
 }
 
 enum status local_sync(struct local_store *local, struct error *err)

@@ -8,7 +8,7 @@
  *   outbox  execution id, u32 attempt              -> u32 CRC-32C, a REPORT command of that one attempt
  *   kept    execution id, u32 attempt              -> what finds the run after a restart (reattach.c)
  *
- * Execution ids sort by time, so retention deletes from the start. */
+ * Execution ids sort by time, so retention works from the start. */
 #ifndef CHRONOS_RUN_LOCAL_STORE_H
 #define CHRONOS_RUN_LOCAL_STORE_H
 
@@ -48,9 +48,17 @@ must_use enum status local_put_kept(struct local_store *local, struct store_txn 
 /* Also deletes the row in `kept`. */
 must_use enum status local_delete_outbox(struct local_store *local, struct store_txn *txn, struct bytes key,
                                          struct error *err);
-/* Deletes at most `max` rows of output of executions before that time; *ret_count is their number. */
-must_use enum status local_sweep_output(struct local_store *local, struct store_txn *txn, int64_t before_ms,
-                                        uint64_t max, uint64_t *ret_count, struct error *err);
+/* One pass over old output, in steps. */
+struct local_sweep {
+    int64_t before_ms; /* of executions before that time */
+    struct id from;    /* where the next step begins; zero: at the start */
+    /* Whether the execution's output stays. NULL: none does. */
+    bool (*keeps)(void *arg, const struct id *execution);
+    void *arg;
+};
+/* Looks at `max` executions and deletes `max` rows, at most; *ret_count is the number of rows. */
+must_use enum status local_sweep_output(struct local_store *local, struct store_txn *txn, struct local_sweep *sweep,
+                                        uint64_t max, uint64_t *ret_count, bool *ret_more, struct error *err);
 must_use enum status local_sync(struct local_store *local, struct error *err);
 
 /* --- [readers] --- */

@@ -8,11 +8,12 @@
 #include "base/logging.h"
 #include "base/wake.h"
 #include "run/output_marks.h"
+#include "state/history.h"
 
 enum {
     TRANSACTION_BYTES_MAX = 16 << 20,
-    SWEEP_ROWS_MAX = 128, /* deleted in one transaction; a row has up to one chunk */
-    SWEEP_EVERY_MS = 60 * 1000,
+    SWEEP_ROWS_MAX = 128,                 /* deleted in one transaction; a row has up to one chunk */
+    SWEEP_KEPT_EVERY_MS = 60 * 60 * 1000, /* output that was kept is looked at again */
     /* Time until written data is synced; a power failure only loses output since then. */
     SYNC_EVERY_MS = 30 * 1000,
     MARKS_WAIT_MS = 100, /* so that those of many runs share a transaction */
@@ -45,9 +46,11 @@ struct local_writer {
     uint64_t commits;
     size_t rows_bytes, output_bytes; /* of waiting operations */
     uint32_t urgent;                 /* waiting operations that are not PUT_MARKS */
+    const struct state *sweep_state; /* of local_writer_sweep; NULL: its pass is over */
     /* Used by the thread only. */
     uint64_t full_at_ns;
-    uint64_t swept_at_ns, synced_at_ns;
+    uint64_t swept_at_ns, swept_all_at_ns, synced_at_ns;
+    struct id sweep_from; /* older output was deleted or kept */
     bool dirty, sweep_again;
 };
 
@@ -203,23 +206,68 @@ static void write_batch(struct local_writer *writer, const struct operation *fir
 
 /* --- retention --- */
 
-static void sweep(struct local_writer *writer)
+static bool passed(const struct local_writer *writer, uint64_t since_ns, int64_t ms)
+{
+    return now_ns(writer) - since_ns >= (uint64_t)ms * NS_PER_MS;
+}
+
+static bool keeps_output(void *view, const struct id *execution)
+{
+    struct error ignored; /* the next write of the state reports it */
+    bool is_kept = true;
+    return history_keeps_output(view, execution, &is_kept, &ignored) != STATUS_OK || is_kept;
+}
+
+/* `view` NULL: no old output stays. */
+static void sweep(struct local_writer *writer, struct state_view *view)
 {
     struct store_txn txn = {0};
     struct error err;
     uint64_t count = 0;
-    int64_t before_ms = writer->config.clock->wall_ms(writer->config.clock->arg) - writer->config.output_retention_ms;
+    bool has_more = false;
     writer->swept_at_ns = now_ns(writer);
+    if (view == NULL || (!writer->sweep_again && passed(writer, writer->swept_all_at_ns, SWEEP_KEPT_EVERY_MS))) {
+        writer->sweep_from = (struct id){{0}};
+        writer->swept_all_at_ns = writer->swept_at_ns;
+    }
+    struct local_sweep step = {
+        .before_ms = writer->config.clock->wall_ms(writer->config.clock->arg) - writer->config.output_retention_ms,
+        .from = writer->sweep_from,
+        .keeps = view != NULL ? keeps_output : NULL,
+        .arg = view};
     enum status status = local_begin(writer->config.local, false, &txn, &err);
     if (status == STATUS_OK)
-        status = local_sweep_output(writer->config.local, &txn, before_ms, SWEEP_ROWS_MAX, &count, &err);
+        status = local_sweep_output(writer->config.local, &txn, &step, SWEEP_ROWS_MAX, &count, &has_more, &err);
     if (status == STATUS_OK && count > 0)
         status = store_commit(&txn, &err);
     store_abort(&txn);
-    writer->sweep_again = status == STATUS_OK && count == SWEEP_ROWS_MAX;
+    if (status == STATUS_OK)
+        writer->sweep_from = step.from;
+    writer->sweep_again = status == STATUS_OK && has_more;
     writer->dirty |= count > 0;
     if (status != STATUS_OK && status != STATUS_NO_SPACE) /* a full disk is tried again next time */
         note_outcome(writer, status, false, &err);
+}
+
+/* One step of the pass that local_writer_sweep has asked for. */
+static void sweep_as_asked(struct local_writer *writer)
+{
+    struct state_view view;
+    struct error ignored; /* the next pass tries again */
+    wake_lock(&writer->wake);
+    const struct state *state = writer->sweep_state;
+    wake_unlock(&writer->wake);
+    bool can_sweep = state != NULL && !writer->broken && state_view_begin(state, &view, &ignored) == STATUS_OK;
+    if (can_sweep) {
+        sweep(writer, &view);
+        state_view_end(&view);
+    }
+    writer->sweep_again &= can_sweep;
+    if (state == NULL || writer->sweep_again)
+        return;
+    wake_lock(&writer->wake);
+    writer->sweep_state = NULL;
+    wake_unlock(&writer->wake);
 }
 
 static void sync_store(struct local_writer *writer)
@@ -232,21 +280,15 @@ static void sync_store(struct local_writer *writer)
         note_outcome(writer, status, false, &err);
 }
 
-static bool passed(const struct local_writer *writer, uint64_t since_ns, int64_t ms)
-{
-    return now_ns(writer) - since_ns >= (uint64_t)ms * NS_PER_MS;
-}
-
 static void keep_house(struct local_writer *writer)
 {
-    bool sweeps = !writer->broken && writer->config.output_retention_ms > 0;
-    if (!sweeps)
+    if (writer->config.keeps_newest)
+        sweep_as_asked(writer);
+    else if (writer->broken || writer->config.output_retention_ms == 0)
         writer->sweep_again = false; /* otherwise the thread would never sleep */
-    if (writer->broken)
-        return;
-    if (sweeps && (writer->sweep_again || passed(writer, writer->swept_at_ns, SWEEP_EVERY_MS)))
-        sweep(writer);
-    if (writer->dirty && passed(writer, writer->synced_at_ns, SYNC_EVERY_MS))
+    else if (writer->sweep_again || passed(writer, writer->swept_at_ns, SWEEP_EVERY_MS))
+        sweep(writer, NULL);
+    if (!writer->broken && writer->dirty && passed(writer, writer->synced_at_ns, SYNC_EVERY_MS))
         sync_store(writer);
 }
 
@@ -311,7 +353,7 @@ static void *run(void *arg)
     for (;;) {
         keep_house(writer);
         wake_lock(&writer->wake);
-        if (writer->head == NULL && !writer->stopping && !writer->sweep_again)
+        if (writer->head == NULL && !writer->stopping && !writer->sweep_again && writer->sweep_state == NULL)
             wake_wait(&writer->wake, writer->dirty ? SYNC_EVERY_MS : SWEEP_EVERY_MS);
         if (writer->head != NULL && writer->urgent == 0 && !writer->stopping)
             wake_wait(&writer->wake, MARKS_WAIT_MS);
@@ -370,6 +412,22 @@ void local_writer_free(struct local_writer *writer)
 }
 
 /* --- calls of the loop --- */
+
+void local_writer_sweep(struct local_writer *writer, const struct state *state)
+{
+    wake_lock(&writer->wake);
+    writer->sweep_state = state;
+    wake_signal(&writer->wake);
+    wake_unlock(&writer->wake);
+}
+
+bool local_writer_is_sweeping(struct local_writer *writer)
+{
+    wake_lock(&writer->wake);
+    bool is_sweeping = writer->sweep_state != NULL;
+    wake_unlock(&writer->wake);
+    return is_sweeping;
+}
 
 static struct operation *new_operation(enum operation_kind kind)
 {

@@ -6,13 +6,17 @@
 #include "base/clock.h"
 #include "run/capture.h"
 #include "run/local_store.h"
+#include "state/state.h"
 
 struct local_writer;
+
+enum { SWEEP_EVERY_MS = 60 * 1000 };
 
 struct local_writer_config {
     struct local_store *local; /* borrowed */
     const struct clock *clock;
     int64_t output_retention_ms; /* 0: without limit */
+    bool keeps_newest;           /* old output is only deleted by local_writer_sweep */
     void (*stopped)(void *arg);  /* called on the thread when it has written everything and ends */
     void *stopped_arg;
 };
@@ -37,6 +41,11 @@ struct capture *local_writer_find_output(struct local_writer *writer, const stru
  * stored. */
 bool local_writer_takes_output(struct local_writer *writer, size_t size);
 uint64_t local_writer_commits(struct local_writer *writer);
+
+/* Begins to delete old output, except what history_keeps_output says. The state is borrowed while
+ * local_writer_is_sweeping, or until the writer has stopped. */
+void local_writer_sweep(struct local_writer *writer, const struct state *state);
+bool local_writer_is_sweeping(struct local_writer *writer);
 
 void local_writer_stop(struct local_writer *writer); /* writes what waits, syncs, and calls `stopped` */
 /* Stops the writer if necessary, and waits for its end. Accepts NULL. */

@@ -36,6 +36,7 @@ struct runner_config {
     uint32_t replicated_output_bytes;
     int64_t captured_output_bytes;
     int64_t output_retention_ms;
+    bool keeps_newest_output;   /* of each job's newest success and failure, at any age */
     uint32_t trace_sample_rate; /* see trace_is_sampled; 0: no traces are sent */
     const struct keyring *keys; /* of secret variables; borrowed until runner_free; NULL: none */
 };

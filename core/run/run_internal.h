@@ -29,7 +29,7 @@ enum {
 /* The loop closes these handles after the runner is freed. */
 struct runner_handles {
     uv_async_t wakeup;
-    uv_timer_t deadlines, retry, watch, drain, lease, starts, reports, outbox;
+    uv_timer_t deadlines, retry, watch, drain, lease, starts, reports, outbox, sweep;
     int open;
     void (*closed)(void *arg); /* NULL: no callback */
     void *arg;
@@ -108,7 +108,8 @@ struct runner {
     bool has_lease;
     struct local_store *local;
     struct local_writer *writer;
-    atomic_bool writer_stopped; /* set by its thread */
+    const struct state *swept_state; /* held while the writer deletes old output; NULL: it does not */
+    atomic_bool writer_stopped;      /* set by its thread */
 
     int64_t write_off_ms, wedged_ms, commit_wait_ms; /* WRITE_OFF_MS, WEDGED_MS, COMMIT_WAIT_MS; tests shorten them */
     uint64_t start_report_ms;                        /* START_REPORT_MS; a test lengthens it */
@@ -212,5 +213,9 @@ void replay_go_on(struct runner *runner); /* starts or continues the replay */
 void drain_step(struct runner *runner);
 void drain_note_withdrawal(struct runner *runner); /* a NODE_UP with capacity 0 is applied on this node */
 void runner_close_handles(struct runner *runner, void (*closed)(void *arg), void *arg);
+
+/* output_retention.c */
+void output_retention_begin(struct runner *runner);
+void output_retention_end(struct runner *runner); /* the writer has stopped, or has ended its pass */
 
 #endif

@@ -91,6 +91,7 @@ struct runner_ops runner_ops(struct runner *runner)
 void runner_attach(struct runner *runner, struct cluster *cluster)
 {
     runner->cluster = cluster;
+    output_retention_begin(runner);
 }
 
 /* --- creation and end --- */
@@ -101,10 +102,11 @@ static enum status make_handles(struct runner *runner, struct error *err)
     struct runner_handles *handles = calloc(1, sizeof *handles);
     if (handles == NULL)
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    uv_handle_t *all[] = {
-        (uv_handle_t *)&handles->wakeup, (uv_handle_t *)&handles->deadlines, (uv_handle_t *)&handles->retry,
-        (uv_handle_t *)&handles->watch,  (uv_handle_t *)&handles->drain,     (uv_handle_t *)&handles->lease,
-        (uv_handle_t *)&handles->starts, (uv_handle_t *)&handles->reports,   (uv_handle_t *)&handles->outbox};
+    uv_handle_t *all[] = {(uv_handle_t *)&handles->wakeup, (uv_handle_t *)&handles->deadlines,
+                          (uv_handle_t *)&handles->retry,  (uv_handle_t *)&handles->watch,
+                          (uv_handle_t *)&handles->drain,  (uv_handle_t *)&handles->lease,
+                          (uv_handle_t *)&handles->starts, (uv_handle_t *)&handles->reports,
+                          (uv_handle_t *)&handles->outbox, (uv_handle_t *)&handles->sweep};
     int failed = uv_async_init(loop, &handles->wakeup, on_wakeup);
     if (failed != 0) {
         free(handles);
@@ -113,6 +115,7 @@ static enum status make_handles(struct runner *runner, struct error *err)
     (void)uv_timer_init(loop, &handles->deadlines); /* these cannot fail */
     (void)uv_timer_init(loop, &handles->retry);
     (void)uv_timer_init(loop, &handles->watch);
+    (void)uv_timer_init(loop, &handles->sweep);
     (void)uv_timer_init(loop, &handles->drain);
     (void)uv_timer_init(loop, &handles->lease);
     (void)uv_timer_init(loop, &handles->starts);
@@ -143,6 +146,7 @@ static enum status open_local(struct runner *runner, struct error *err)
     struct local_writer_config writer = {.local = runner->local,
                                          .clock = config->clock,
                                          .output_retention_ms = config->output_retention_ms,
+                                         .keeps_newest = config->keeps_newest_output,
                                          .stopped = on_writer_stopped,
                                          .stopped_arg = runner};
     return local_writer_start(&writer, &runner->writer, err);
@@ -273,6 +277,7 @@ void runner_free(struct runner *runner)
     for (uint32_t i = 0; i < runner->instance_count; i++)
         all_ended &= dispatcher_free(runner->instances[i].dispatcher);
     local_writer_free(runner->writer);
+    output_retention_end(runner);
     local_store_close(runner->local);
     runner->writer = NULL;
     runner->local = NULL;

@@ -152,6 +152,7 @@ enum status ruled_follow(struct scheduler *s, struct run *run, const struct open
     if (ruled == NULL)
         return STATUS_NO_MEMORY;
     warning_watch(s, ruled);
+    awaited_follow(s, ruled, row);
     return locks_follow(s, run, row->extras.locks);
 }
 
@@ -161,6 +162,7 @@ void ruled_forget(struct scheduler *s, struct run *run)
     if (ruled == NULL)
         return;
     locks_free(s, run);
+    awaited_follow(s, ruled, NULL);
     heap_remove(&s->warnings, &ruled->warning);
     (void)map_remove(&s->ruled, run->execution.bytes, sizeof run->execution.bytes); /* it is freed here */
     free(ruled);
@@ -176,6 +178,7 @@ void ruled_clear(struct scheduler *s)
         free(ruled);
     }
     map_deinit(&s->ruled);
+    s->awaited = 0;
 }
 
 /* Counted from the slot. If the clock was set back since, the slot seems to lie ahead, and the creation counts. */

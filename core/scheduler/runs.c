@@ -292,6 +292,8 @@ static bool assign_retries(struct scheduler *s, struct assigning *assigning, int
         enum reason reason;
         if (run_is_reported(run)) {
             heap_remove(&s->retries, &run->retry);
+            if (s->now.refuses_pings)
+                continue;                    /* scheduler_outage looks at it again */
             run_list_push(&s->orphans, run); /* nobody has reported it in time */
             s->again = true;
             continue;

@@ -602,6 +602,8 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_slots,
         return 0;
     delays_follow_clock(s);
     pauses_follow(s, now_ms);
+    if (s->must_extend)
+        extensions_propose(s);
     runs_propose(s, now_ms);
     events_propose(s, now_ms);
     notes_propose(s, now_ms);

@@ -20,6 +20,7 @@ struct scheduler_config {
     int64_t retention_ms;       /* older executions are deleted */
     int64_t audit_retention_ms; /* older rows of the audit log are deleted; 0: none */
     uint32_t executions_per_job;
+    uint32_t executions_kept; /* of each job, at any age; 0: none */
     uint64_t executions_max_bytes;
     uint64_t seed; /* for execution ids; 0: from the system */
     /* Whether the job has one of the names (texts, members.h; empty: any) and all tags. NULL: no pause or notifier that
@@ -51,6 +52,7 @@ struct scheduler_clock {
     int64_t stamp_ahead_ms; /* how far the stamp of a new command is ahead of the wall clock */
     int64_t tolerance_ms;   /* the clocks of two leaders may differ by this without having been set */
     uint32_t feature_level; /* level in force */
+    bool refuses_pings;     /* the cluster takes none now: no run fails for the lack of one before scheduler_outage */
 };
 void scheduler_follow_clock(struct scheduler *scheduler, const struct scheduler_clock *clock);
 /* True once after the clock was set back and all marks have followed: by how much, and how many jobs continue by the
@@ -60,6 +62,12 @@ struct scheduler_step {
     uint32_t jobs;
 };
 bool scheduler_clock_stepped(struct scheduler *scheduler, struct scheduler_step *ret);
+
+/* Whether runs wait for a ping. */
+bool scheduler_awaits_pings(const struct scheduler *scheduler);
+/* On the leader, before scheduler_run: the cluster took no pings between these stamps, so runs wait for theirs that
+ * much longer. Nothing below feature level 3. */
+void scheduler_outage(struct scheduler *scheduler, int64_t from_ms, int64_t to_ms);
 
 /* Returns commands for everything that is due at `now_ms`, in as few commands as possible (DECISIONS_PER_ENTRY_MAX,
  * DECISION_ENTRY_BYTES_MAX). A job has at most one decision in flight; an open run has at most one assignment, close

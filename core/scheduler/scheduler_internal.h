@@ -131,6 +131,8 @@ struct ruled_run {
     /* Texts of the locks that it holds, or that are kept for it since it left the gate; NULL: none. */
     char *locks;
     size_t locks_size;
+    /* While it waits for a ping, by stamps: since when; and until when it is to wait after an outage. 0: not. */
+    int64_t awaited_ms, extended_ms;
 };
 
 /* Why a job is held. */
@@ -258,6 +260,9 @@ struct scheduler {
     struct rules *notifiers;
     int64_t events_ms; /* when the oldest message is due; INT64_MAX: none waits */
     struct heap warnings, silences;
+    /* outage.c */
+    uint32_t awaited; /* runs that wait for a ping */
+    bool must_extend; /* some may wait for less than their extended_ms */
     /* Retention. */
     bool sweeping, sweep_in_flight;
     struct id sweep_from;
@@ -365,6 +370,10 @@ void silence_watch(struct scheduler *s, struct rules *rules);
 must_use enum status tally_changed(struct scheduler *s, uint64_t serial, struct bytes row);
 void notes_propose(struct scheduler *s, int64_t now_ms);
 void note_release(struct scheduler *s, const struct id *item);
+
+/* outage.c */
+void awaited_follow(struct scheduler *s, struct ruled_run *ruled, const struct open_run *row); /* NULL: it has ended */
+void extensions_propose(struct scheduler *s);
 
 /* backfills.c */
 must_use enum status backfill_changed(struct scheduler *s, struct bytes change);

@@ -6,5 +6,6 @@ chronos_module(state
     apply.c apply_rows.c apply_jobs.c apply_decide.c apply_runs.c apply_report.c apply_sweep.c apply_restore.c
     apply_overlap.c apply_idempotency.c apply_drain.c apply_removed.c apply_rewind.c apply_rules.c apply_locks.c apply_links.c
     apply_events.c apply_resources.c apply_backfill.c apply_ping.c apply_requeue.c apply_audit.c apply_strikes.c
+    apply_ping_job.c apply_ping_output.c apply_last.c history.c
     check.c check_row.c snapshot_format.c snapshot_write.c snapshot_read.c snapshot_load.c
   USES chronos_base chronos_plugin PkgConfig::CRYPTO PkgConfig::ZSTD)

@@ -32,7 +32,7 @@ static enum status apply_noop(struct apply *a)
 
 static enum status dispatch(struct apply *a, enum command_type type)
 {
-    if (type >= COMMAND_RESOURCE_PUT && type <= COMMAND_RELEASE && !a->is_tagged)
+    if (type >= COMMAND_RESOURCE_PUT && type <= COMMAND_PING_EXTEND && !a->is_tagged)
         return apply_malformed(a); /* these exist in format 2 alone */
     switch (type) {
     case COMMAND_NOOP:
@@ -77,6 +77,10 @@ static enum status dispatch(struct apply *a, enum command_type type)
         return apply_backfill(a);
     case COMMAND_PING:
         return apply_ping(a);
+    case COMMAND_PING_KEY:
+        return apply_ping_key(a);
+    case COMMAND_PING_EXTEND:
+        return apply_ping_extend(a);
     case COMMAND_STRIKE:
         return apply_strike(a);
     case COMMAND_RELEASE:

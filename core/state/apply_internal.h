@@ -243,6 +243,36 @@ must_use enum status end_unreported(struct apply *a, struct open_run *run, struc
 /* An edit took `ping` away: no ping finds these runs any more. Changes `marks`; the caller saves it. */
 must_use enum status end_awaited_runs(struct apply *a, uint64_t serial, struct job_marks *marks);
 
+/* --- apply_ping_output.c: level 3 --- */
+
+/* Adds the ping's body to the output of the run, which borrows from `text` afterwards. */
+struct ping_text {
+    struct buffer head, tail;
+};
+must_use enum status ping_text_add(struct apply *a, const struct ping *ping, struct ping_text *text,
+                                   struct run_extras *extras);
+void ping_text_deinit(struct ping_text *text); /* accepts a zeroed one */
+
+/* --- apply_ping_job.c: level 3 --- */
+
+/* Whether the new version of a job brings a key that another job has. `before` NULL: a new job. */
+must_use enum status is_ping_key_taken(struct apply *a, const struct job_spec *before, const struct job_spec *after,
+                                       bool *ret);
+/* An edit keeps the job's key; if it enables the job or adds `ping.every`, the first period begins. */
+void settle_ping(const struct apply *a, const struct job_spec *before, struct job_spec *after, struct job_marks *marks);
+/* The next ping is due after `ping.every` from now on. The caller saves both. */
+void begin_period(const struct apply *a, struct job_spec *spec, struct job_marks *marks);
+/* The same after a ping; saves spec and marks. */
+must_use enum status restart_period(struct apply *a, uint64_t serial, struct job_marks *marks);
+
+/* --- apply_last.c --- */
+
+/* `after_last`: has the leader delete the job if it has disabled itself for this reason, and nothing is left to do. */
+must_use enum status note_last(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                               enum disabled_reason reason);
+/* The same after a run has ended. */
+must_use enum status note_last_run(struct apply *a, uint64_t serial, const struct job_marks *marks);
+
 /* --- apply_requeue.c --- */
 
 /* `spec` is the new one, with another `concurrency`. Changes `marks`; the caller saves it. */
@@ -269,6 +299,8 @@ must_use enum status apply_follow(struct apply *a);
 must_use enum status apply_note(struct apply *a);
 must_use enum status apply_backfill(struct apply *a);
 must_use enum status apply_ping(struct apply *a);
+must_use enum status apply_ping_key(struct apply *a);
+must_use enum status apply_ping_extend(struct apply *a);
 must_use enum status apply_strike(struct apply *a);
 must_use enum status apply_release(struct apply *a);
 

@@ -227,10 +227,12 @@ static enum status check_there(struct apply *a, enum resource_kind kind, struct 
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-/* Refuses the entry where a calendar or variable that it names is gone, or its dependencies are not possible. */
-static enum status judge_names(struct apply *a, const struct job_put *put)
+/* Refuses the entry where a calendar or variable that it names is gone, its dependencies are not possible, or
+ * another job has its ping key. `before` NULL: a new job. */
+static enum status judge_names(struct apply *a, const struct job_put *put, const struct job_spec *before)
 {
     enum status possible = STATUS_OK;
+    bool is_taken = false;
     if (!a->is_tagged)
         return STATUS_OK;
     enum status status = check_there(a, RESOURCE_CALENDAR, put->spec.rules.exclude, &possible);
@@ -240,6 +242,10 @@ static enum status judge_names(struct apply *a, const struct job_put *put)
         status = check_there(a, RESOURCE_VARIABLE, put->spec.rules.variables, &possible);
     if (!status && !possible && brings_depends(a))
         status = check_depends(a, &put->id, &possible);
+    if (!status && !possible)
+        status = is_ping_key_taken(a, before, &put->spec, &is_taken);
+    if (is_taken)
+        possible = STATUS_CONFLICT;
     return status || !possible ? status : apply_refuse(a, possible);
 }
 
@@ -310,7 +316,7 @@ static enum status create_job(struct apply *a, struct job_put *put)
         return apply_refuse(a, STATUS_TOO_MANY);
     if (is_notifier(put->spec.name) && a->state->work.notifier_count >= NOTIFIERS_MAX)
         return apply_refuse(a, STATUS_TOO_MANY);
-    status = judge_names(a, put);
+    status = judge_names(a, put, NULL);
     return status || a->result->status ? status : put_new_job(a, put);
 }
 
@@ -386,6 +392,7 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     put->spec.anchor_ms = job->spec.anchor_ms;
     if (resets_mark)
         reset_mark(a, &job->marks, &put->spec, put->mark_ms);
+    settle_ping(a, &job->spec, &put->spec, &job->marks);
     struct job_row row = {.serial = job->row.serial,
                           .version = put->spec.version,
                           .enabled = put->spec.enabled,
@@ -428,7 +435,7 @@ static enum status replace_job(struct apply *a, struct job_put *put, struct deci
         return apply_refuse(a, STATUS_NAME_TAKEN);
     if (!due_fits(put->due, &job))
         return apply_refuse(a, STATUS_STALE);
-    status = judge_names(a, put);
+    status = judge_names(a, put, &job.spec);
     return status || a->result->status ? status : edit_job(a, put, due, &job);
 }
 
@@ -578,6 +585,8 @@ static enum status switch_job(struct apply *a, const struct job_enable *command,
     if (command->enabled)
         reset_mark(a, &job->marks, &spec, command->mark_ms);
     spec.enabled = row.enabled = command->enabled;
+    if (spec.rules.ping_every_ms > 0 && spec.enabled)
+        begin_period(a, &spec, &job->marks);
     spec.version = row.version = job->row.version + 1;
     row.updated_ms = a->wall_ms;
     a->result->version = row.version;

@@ -158,6 +158,8 @@ static struct admission admit(const struct job_spec *spec, const struct job_mark
                               enum reason skipped_as)
 {
     static const struct admission start = {VERDICT_START, REASON_NONE}, wait = {VERDICT_WAIT, REASON_NONE};
+    if (spec->rules.ping_every_ms > 0) /* one ping ends the silence, so one run waits for it */
+        return marks->active == 0 ? start : skip(REASON_OVERLAP);
     /* Each slot of a job that runs elsewhere waits for its own ping, also while others do. */
     switch (spec->rules.ping_grace_ms > 0 ? CONCURRENCY_ALLOW : spec->concurrency) {
     case CONCURRENCY_ALLOW:

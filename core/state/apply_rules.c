@@ -107,12 +107,8 @@ enum status disable_job(struct apply *a, struct job_spec *spec, const struct job
     status = apply_put(a, STATE_JOBS, KEY_BYTES(spec->id), buffer_bytes(&a->state->row));
     if (!status)
         status = save_spec(a, spec);
-    bool is_over = reason != DISABLED_FAILURES && reason != DISABLED_QUARANTINED;
-    if (!status && a->is_tagged && spec->rules.deletes_after_last != 0 && is_over) {
-        struct event_row event = {
-            .kind = EVENT_LAST, .serial = (int64_t)spec->serial, .at_ms = a->wall_ms, .count = spec->version};
-        status = add_event(a, &event);
-    }
+    if (!status)
+        status = note_last(a, spec, marks, reason);
     return status ? status : publish_job(a, spec, marks);
 }
 
@@ -231,6 +227,8 @@ enum status settle_end(struct apply *a, const struct open_run *run, struct job_m
         return status;
     if ((marks->flags & MARKS_HAS_RULES) != 0)
         status = count_result(a, run, marks, end->status);
+    if (!status && (marks->flags & MARKS_HAS_RULES) != 0)
+        status = note_last_run(a, run->serial, marks);
     if (!status && (marks->flags & MARKS_HAS_DEPENDENTS) != 0 && !run->extras.no_dependents)
         status = tell_dependents(a, run, end->status);
     return status;
@@ -240,7 +238,8 @@ enum status settle_end(struct apply *a, const struct open_run *run, struct job_m
 
 uint16_t marks_flags_of(const struct job_rules *rules, uint16_t old)
 {
-    bool has_rules = rules->disable_on_failure > 0 || rules->max_silence_ms > 0 || rules->locks.size > 0;
+    bool has_rules = rules->disable_on_failure > 0 || rules->max_silence_ms > 0 || rules->locks.size > 0 ||
+                     rules->deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS;
     bool has_more = rules->depends_count > 0 || rules->ping_grace_ms > 0;
     return (uint16_t)((old & ~(MARKS_HAS_RULES | MARKS_HAS_MORE)) | (has_rules ? MARKS_HAS_RULES : 0) |
                       (has_more ? MARKS_HAS_MORE : 0));

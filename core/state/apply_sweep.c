@@ -3,13 +3,11 @@
 #include <string.h>
 
 #include "state/apply_internal.h"
+#include "state/history.h"
 
-/* Whether this execution is deleted; then its job's marks, if they exist, count one fewer. */
-static bool must_leave(const struct apply *a, const struct sweep *sweep, const struct execution_row *execution,
-                       const struct job_marks *marks)
+/* The limits by count and bytes, which spare no run. */
+static bool is_beyond_limits(const struct apply *a, const struct sweep *sweep, const struct job_marks *marks)
 {
-    if (execution->completed_ms < sweep->before_ms)
-        return true;
     if (sweep->per_job > 0 && marks && !marks->deleted && marks->executions > sweep->per_job)
         return true;
     return sweep->max_bytes > 0 && a->state->work.executions_bytes > sweep->max_bytes;
@@ -48,6 +46,74 @@ static enum status delete_execution(struct apply *a, const struct id *id, const 
     return save_marks(a, serial, marks);
 }
 
+/* --- level 3: runs that stay at any age --- */
+
+/* Makes `next` name `previous`, so that the chain leads past a run that leaves. */
+static enum status relink(struct apply *a, const struct id *next, const struct id *previous)
+{
+    struct execution_row ended;
+    struct open_run open;
+    struct bytes row;
+    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*next), &row);
+    if (status == STATUS_NOT_FOUND) {
+        status = need_open(a, next, &open);
+        open.previous = *previous;
+        return status ? status : save_open(a, &open);
+    }
+    if (status)
+        return status;
+    if (execution_row_decode(row, &ended, a->err))
+        return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(*next));
+    ended.previous = *previous;
+    buffer_clear(&a->state->row);
+    execution_row_encode(&ended, &a->state->row);
+    if (a->state->row.failed)
+        return apply_buffer_failed(a, &a->state->row, "a row of executions");
+    return apply_put(a, STATE_EXECUTIONS, KEY_BYTES(*next), buffer_bytes(&a->state->row));
+}
+
+/* An old run of a job that has more than `kept`. If it leaves, an older one that stays remains in the chain. */
+static enum status thin_out(struct apply *a, const struct id *id, const struct execution_row *execution,
+                            const struct job_marks *marks, uint32_t kept, bool has_older, bool *ret_leaves)
+{
+    struct history_place place;
+    *ret_leaves = !has_older;
+    enum status status =
+        history_find(a->state, &a->txn, &marks->newest, id, execution->status, !has_older, &place, a->err);
+    if (status)
+        return status;
+    a->result->sweep_examined += place.reads;
+    if (place.is_found)
+        *ret_leaves = place.newer >= kept && !place.is_newest_of_kind;
+    return *ret_leaves && has_older ? relink(a, &place.next, &execution->previous) : STATUS_OK;
+}
+
+static uint32_t kept_per_job(const struct apply *a)
+{
+    struct bytes count = a->own.values[COMMAND_FIELD_KEPT - COMMAND_FIELD_OWN];
+    return count.size == 4 ? load_le32(count.data) : 0;
+}
+
+/* --- executions --- */
+
+/* `marks` NULL: the job is deleted. */
+static enum status must_leave(struct apply *a, const struct sweep *sweep, const struct id *id,
+                              const struct execution_row *execution, const struct job_marks *marks, bool *ret)
+{
+    bool is_too_much = is_beyond_limits(a, sweep, marks), has_older = false;
+    *ret = false;
+    if (!is_too_much && execution->completed_ms >= sweep->before_ms)
+        return STATUS_OK;
+    uint32_t kept = !is_too_much && marks && !marks->deleted ? kept_per_job(a) : 0;
+    if (kept > 0 && marks->executions <= kept)
+        return STATUS_OK;
+    enum status status = look_for_older(a, execution, &has_older);
+    if (status || kept > 0)
+        return status ? status : thin_out(a, id, execution, marks, kept, has_older, ret);
+    *ret = !has_older;
+    return STATUS_OK;
+}
+
 static enum status sweep_execution(struct apply *a, const struct sweep *sweep, struct bytes key, struct bytes row)
 {
     struct execution_row execution;
@@ -64,11 +130,9 @@ static enum status sweep_execution(struct apply *a, const struct sweep *sweep, s
     if (status && status != STATUS_NOT_FOUND)
         return status;
     struct job_marks *of_job = status == STATUS_OK ? &marks : NULL;
-    bool has_older = false;
-    if (!must_leave(a, sweep, &execution, of_job))
-        return STATUS_OK;
-    status = look_for_older(a, &execution, &has_older);
-    return status || has_older ? status : delete_execution(a, &id, &execution, ID_SIZE + row.size, of_job);
+    bool leaves;
+    status = must_leave(a, sweep, &id, &execution, of_job, &leaves);
+    return status || !leaves ? status : delete_execution(a, &id, &execution, ID_SIZE + row.size, of_job);
 }
 
 static enum status sweep_executions(struct apply *a, const struct sweep *sweep)
@@ -83,7 +147,7 @@ static enum status sweep_executions(struct apply *a, const struct sweep *sweep)
         status = store_cursor_move(&cursor, op, KEY_BYTES(sweep->from), &key, &row, a->err);
         if (status)
             break;
-        if (result->sweep_examined == SWEEP_EXAMINE_MAX || result->sweep_deleted == SWEEP_DELETE_MAX) {
+        if (result->sweep_examined >= SWEEP_EXAMINE_MAX || result->sweep_deleted == SWEEP_DELETE_MAX) {
             memcpy(result->sweep_next.bytes, key.data, key.size < ID_SIZE ? key.size : ID_SIZE);
             break;
         }

@@ -400,6 +400,13 @@ void sweep_add_audit(struct buffer *command, int64_t before_ms)
     command_add_field(command, COMMAND_FIELD_AUDIT, (struct bytes){value, sizeof value});
 }
 
+void sweep_add_kept(struct buffer *command, uint32_t count)
+{
+    uint8_t value[4];
+    store_le32(value, count);
+    command_add_field(command, COMMAND_FIELD_KEPT, (struct bytes){value, sizeof value});
+}
+
 void node_gone_encode(const struct node_gone *command, struct buffer *out)
 {
     put_header(out, COMMAND_NODE_GONE);
@@ -538,6 +545,32 @@ void ping_encode(const struct ping *command, struct buffer *out)
     put_id(out, &command->execution);
     put_blob(out, command->output.data, command->output.size);
     put_u64(out, command->output_bytes);
+    size_t begin = fields_begin(out);
+    uint8_t rid[8];
+    store_le64(rid, (uint64_t)command->rid);
+    put_bytes_field(out, COMMAND_FIELD_TAIL, command->tail);
+    put_bytes_field(out, COMMAND_FIELD_RID, (struct bytes){rid, command->rid != 0 ? sizeof rid : 0});
+    fields_end(out, begin);
+}
+
+void ping_key_encode(const struct ping_key *command, struct buffer *out)
+{
+    put_tagged_header(out, COMMAND_PING_KEY);
+    put_u64(out, command->serial);
+    put_u32(out, command->expected_version);
+    put_string(out, command->key);
+    end_without_fields(out);
+}
+
+void ping_extend_encode(const struct ping_extension *items, uint32_t count, struct buffer *out)
+{
+    put_tagged_header(out, COMMAND_PING_EXTEND);
+    put_u32(out, count);
+    for (uint32_t i = 0; i < count; i++) {
+        put_id(out, &items[i].execution);
+        put_u32(out, items[i].attempt);
+        put_i64(out, items[i].until_ms);
+    }
     end_without_fields(out);
 }
 

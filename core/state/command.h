@@ -40,6 +40,9 @@ enum command_type {
     COMMAND_PING = 23,
     COMMAND_STRIKE = 24,
     COMMAND_RELEASE = 25,
+    /* only at feature level 3: */
+    COMMAND_PING_KEY = 26,
+    COMMAND_PING_EXTEND = 27,
 };
 enum {
     COMMAND_FORMAT = 1,
@@ -69,6 +72,9 @@ enum {
     COMMAND_FIELD_TRIGGER = COMMAND_FIELD_OWN,   /* of TRIGGER: struct trigger_cause */
     COMMAND_FIELD_FOUND = COMMAND_FIELD_OWN,     /* of NODE_UP: runs that go on, {id execution, u32 attempt}, packed */
     COMMAND_FIELD_AUDIT = COMMAND_FIELD_OWN,     /* of SWEEP: i64, deletes rows of `audit` that are older */
+    COMMAND_FIELD_KEPT = COMMAND_FIELD_OWN + 1,  /* of SWEEP: u32, see sweep_add_kept */
+    COMMAND_FIELD_TAIL = COMMAND_FIELD_OWN,      /* of PING: ping.tail */
+    COMMAND_FIELD_RID = COMMAND_FIELD_OWN + 1,   /* of PING: i64, ping.rid */
     COMMAND_FIELD_SCHEDULED = COMMAND_FIELD_OWN + 1,
     COMMAND_FIELD_VERSION = COMMAND_FIELD_OWN + 2,
     COMMAND_FIELD_EVENTS = COMMAND_FIELD_OWN + 3,
@@ -307,6 +313,9 @@ struct sweep {
 };
 void sweep_encode(const struct sweep *command, struct buffer *out);
 void sweep_add_audit(struct buffer *command, int64_t before_ms); /* level 2 */
+/* Level 3, after sweep_add_audit: `before_ms` spares the newest `count` runs of each existing job, and its newest
+ * success and failure. */
+void sweep_add_kept(struct buffer *command, uint32_t count);
 
 /* RESTORE: the first command on a state that was loaded to found a new cluster. Afterwards no slot up to now is due
  * (unless keep_marks), no run is open, and no node has a session. It publishes no changes. */
@@ -409,8 +418,29 @@ struct ping {
     struct id execution;   /* of the run that it makes, where none is open */
     struct bytes output;   /* the beginning of the request's body, at most PING_OUTPUT_MAX bytes */
     uint64_t output_bytes; /* of the whole body */
+    /* Level 3: */
+    struct bytes tail; /* the end of the body, if `output` cannot hold it; at most PING_OUTPUT_MAX bytes */
+    int64_t rid;       /* hash of the id that the sender gives its run; 0: none */
 };
 void ping_encode(const struct ping *command, struct buffer *out);
+
+/* PING_KEY: replaces the key of a job's ping_url. The job keeps its version. NOT_FOUND, VERSION_MISMATCH; CONFLICT:
+ * another job has the key. */
+struct ping_key {
+    uint64_t serial;
+    uint32_t expected_version;
+    char key[PING_KEY_MAX + 1];
+};
+void ping_key_encode(const struct ping_key *command, struct buffer *out);
+
+/* PING_EXTEND: runs wait longer for their ping, because the cluster took none for a while. An item is void if its run
+ * has ended, has started since, or waits that long already. */
+struct ping_extension {
+    struct id execution;
+    uint32_t attempt;
+    int64_t until_ms; /* a stamp */
+};
+void ping_extend_encode(const struct ping_extension *items, uint32_t count, struct buffer *out);
 
 /* STRIKE: runs of these jobs crashed the plugin of their executor. JOB_STRIKES_MAX crashes quarantine a job, and
  * PLUGIN_JOBS_MAX such jobs the version of the plugin. STALE: the crash has counted, or the job is quarantined. */

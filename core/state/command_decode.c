@@ -38,7 +38,11 @@ static uint16_t own_count(enum command_type type)
         return COMMAND_FIELD_LINK - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_JOB_PUT)
         return COMMAND_FIELD_SHOWN - COMMAND_FIELD_OWN + 1;
-    return type == COMMAND_DRAIN || type == COMMAND_SWEEP || type == COMMAND_NODE_UP ? 1 : 0;
+    if (type == COMMAND_SWEEP)
+        return COMMAND_FIELD_KEPT - COMMAND_FIELD_OWN + 1;
+    if (type == COMMAND_PING)
+        return COMMAND_FIELD_RID - COMMAND_FIELD_OWN + 1;
+    return type == COMMAND_DRAIN || type == COMMAND_NODE_UP ? 1 : 0;
 }
 
 /* The member that a field of struct audit_entry belongs to; NULL: it is another field. */
@@ -445,6 +449,32 @@ struct ping take_ping(struct reader *r)
     ping.output_bytes = take_u64(r);
     r->failed |= ping.kind < PING_START || ping.output.size > PING_OUTPUT_MAX || ping.output_bytes < ping.output.size;
     return ping;
+}
+
+bool take_ping_fields(const struct command_own *own, struct ping *ping)
+{
+    struct bytes rid = own->values[COMMAND_FIELD_RID - COMMAND_FIELD_OWN];
+    ping->tail = own->values[COMMAND_FIELD_TAIL - COMMAND_FIELD_OWN];
+    ping->rid = rid.size == 8 ? (int64_t)load_le64(rid.data) : 0;
+    return (rid.data == NULL || rid.size == 8) && ping->tail.size <= PING_OUTPUT_MAX &&
+           ping->output_bytes >= ping->output.size + ping->tail.size;
+}
+
+struct ping_key take_ping_key(struct reader *r)
+{
+    struct ping_key command = {.serial = take_u64(r)};
+    command.expected_version = take_u32(r);
+    take_string(r, command.key, sizeof command.key);
+    r->failed |= command.key[0] == '\0';
+    return command;
+}
+
+struct ping_extension take_ping_extension(struct reader *r)
+{
+    struct ping_extension item = {.execution = take_known_id(r)};
+    item.attempt = take_u32(r);
+    item.until_ms = take_i64(r);
+    return item;
 }
 
 struct strike take_strike(struct reader *r)

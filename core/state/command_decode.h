@@ -64,6 +64,9 @@ void take_backfill(struct reader *r, struct backfill *ret, struct placement_node
                    struct reader *ret_slots);
 struct backfill_slot take_backfill_slot(struct reader *slots, uint32_t node_count);
 struct ping take_ping(struct reader *r);
+bool take_ping_fields(const struct command_own *own, struct ping *ping); /* false: they are damaged */
+struct ping_key take_ping_key(struct reader *r);
+struct ping_extension take_ping_extension(struct reader *r);
 /* Without the serials, which follow: `job_count` times take_u64. */
 struct strike take_strike(struct reader *r);
 void take_release(struct reader *r, char ret_executor[STRIKE_EXECUTOR_SIZE]);

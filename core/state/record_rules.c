@@ -44,18 +44,30 @@ static const struct member_field rule_fields[] = {
     INT(19, job_rules, group_wait_ms),
     TEXTS(20, job_rules, tells_of),
     TEXTS(21, job_rules, variables),
+    INT(22, job_rules, ping_every_ms),
 };
 static const struct member_field extra_fields[] = {
-    TEXTS(1, run_extras, locks),    BYTES(2, run_extras, backfill),     INT(3, run_extras, no_dependents),
-    INT(4, run_extras, is_warned),  BYTES(5, run_extras, parents),      BYTES(6, run_extras, context),
-    BYTES(7, run_extras, reported), INT(8, run_extras, reported_bytes), INT(9, run_extras, siblings),
-    BYTES(10, run_extras, link),
+    TEXTS(1, run_extras, locks),    BYTES(2, run_extras, backfill),       INT(3, run_extras, no_dependents),
+    INT(4, run_extras, is_warned),  BYTES(5, run_extras, parents),        BYTES(6, run_extras, context),
+    BYTES(7, run_extras, reported), INT(8, run_extras, reported_bytes),   INT(9, run_extras, siblings),
+    BYTES(10, run_extras, link),    BYTES(11, run_extras, reported_tail), INT(12, run_extras, ping_rid),
 };
 static const struct member_field tally_fields[] = {
-    INT(1, job_tally, runs),       INT(2, job_tally, counted_slot_ms), INT(3, job_tally, failures),
-    INT(4, job_tally, collected),  INT(5, job_tally, round),           INT(6, job_tally, reported_slot_ms),
-    INT(7, job_tally, since_ms),   INT(8, job_tally, is_silent),       INT(9, job_tally, last_ping_ms),
+    INT(1, job_tally, runs),
+    INT(2, job_tally, counted_slot_ms),
+    INT(3, job_tally, failures),
+    INT(4, job_tally, collected),
+    INT(5, job_tally, round),
+    INT(6, job_tally, reported_slot_ms),
+    INT(7, job_tally, since_ms),
+    INT(8, job_tally, is_silent),
+    INT(9, job_tally, last_ping_ms),
     INT(10, job_tally, last_ping),
+    INT(11, job_tally, last_ping_slot_ms),
+    INT(12, job_tally, ended_rids[0]),
+    INT(13, job_tally, ended_rids[1]),
+    INT(14, job_tally, ended_rids[2]),
+    INT(15, job_tally, ended_rids[3]),
 };
 static const struct member_field resource_fields[] = {
     INT(1, resource_row, version),      INT(2, resource_row, created_ms), INT(3, resource_row, updated_ms),

@@ -13,12 +13,15 @@
 /* The job of the scheduled backups (backup/job.h), which no user can change. */
 #define BACKUP_JOB "chronos:backup"
 
+/* What follows the job's last slot or run. */
+enum after_last { AFTER_LAST_DISABLE, AFTER_LAST_DELETE, AFTER_LAST_DELETE_ON_SUCCESS /* level 3 */ };
+
 /* Part of struct job_spec. 0 or empty: not used. Lists (members.h) are borrowed from the row. */
 struct job_rules {
     int64_t start_ms, end_ms;   /* slots lie in [start, end) */
     int64_t max_runs;           /* the job is disabled after so many scheduled runs */
     int64_t disable_on_failure; /* ... after so many failed runs in a row */
-    int64_t deletes_after_last; /* 1: it is deleted instead of disabled after its last slot or run */
+    int64_t deletes_after_last; /* enum after_last */
     int64_t jitter_ms;
     int64_t warn_after_ms, max_silence_ms; /* events running_too_long, silent */
     int64_t ping_grace_ms;                 /* the job runs elsewhere and reports by HTTP */
@@ -28,6 +31,7 @@ struct job_rules {
     struct bytes notify;    /* notifiers */
     struct bytes ping_key;  /* one text: the secret part of ping_url */
     struct bytes variables; /* that its config names */
+    int64_t ping_every_ms;  /* level 3: the schedule is "@every" this long, and each ping moves its anchor */
     /* Of a notifier: */
     int64_t tells;         /* a bit for each enum job_event */
     int64_t tells_repeats; /* 1: of each failure, not only of the first in a row */
@@ -58,11 +62,14 @@ struct run_extras {
     /* Of a job that reports by HTTP: what came with its pings so far, and the size of all of it. */
     struct bytes reported;
     int64_t reported_bytes;
-    struct bytes link; /* RUN_LINK_SIZE bytes: the span of the request that asked for the run */
+    struct bytes reported_tail; /* level 3: the end of what came, if `reported` cannot hold it */
+    int64_t ping_rid;           /* level 3: see struct ping */
+    struct bytes link;          /* RUN_LINK_SIZE bytes: the span of the request that asked for the run */
 };
 enum { RUN_LINK_SIZE = 16 + 8 + 1 }; /* trace id, span id, flags of W3C trace context */
 bool run_extras_are_used(const struct run_extras *extras);
 
+enum { ENDED_RIDS_KEPT = 4 };
 /* Table `tallies`, key = serial: counters of jobs that have rules which need them. */
 struct job_tally {
     int64_t runs;             /* towards max_runs */
@@ -75,6 +82,10 @@ struct job_tally {
     int64_t is_silent;        /* 1: silent was told, and no success came since */
     int64_t last_ping_ms;     /* stamp of the newest ping that ended a run */
     int64_t last_ping;        /* and what it said: 1000 * enum ping_kind + 1 + exit code */
+    /* Level 3: the scheduled time of the run that it ended, and hashes of rid and result of the newest pings that had a
+     * rid and ended a run, the newest first. */
+    int64_t last_ping_slot_ms;
+    int64_t ended_rids[ENDED_RIDS_KEPT];
 };
 void job_tally_encode(const struct job_tally *tally, struct buffer *out);
 must_use enum status job_tally_decode(struct bytes row, struct job_tally *ret, struct error *err);

@@ -158,7 +158,7 @@ static void test_refusals(void **state)
         {"\"start_at\":\"2027-01-01T01:00:00Z\",\"end_at\":\"2027-01-02T00:00:00Z\"", "/end_at", "no time before it"},
         {"\"max_runs\":0", "/max_runs", "from 1 to 1000000000"},
         {"\"disable_on_failure\":1001", "/disable_on_failure", "from 1 to 1000"},
-        {"\"after_last\":\"stop\"", "/after_last", "\"disable\" or \"delete\""},
+        {"\"after_last\":\"stop\"", "/after_last", "\"disable\", \"delete\" or \"delete_on_success\""},
         {"\"jitter\":\"25h\"", "/jitter", "from 0 to 1d"},
         {"\"warn_after\":\"10ms\"", "/warn_after", "from 1s to 365d"},
         {"\"max_silence\":\"59s\"", "/max_silence", "from 1m to 365d"},

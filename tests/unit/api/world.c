@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "http/router.h"
+#include "state/level.h"
 
 enum { PENDING_MAX = 8 };
 
@@ -67,7 +68,7 @@ int64_t __wrap_cluster_wall_ms(const struct cluster *cluster)
 uint32_t __wrap_cluster_feature_level(const struct cluster *cluster)
 {
     (void)cluster;
-    return world.is_old ? COMMAND_FORMAT : COMMAND_FORMAT_TAGGED;
+    return world.is_old ? COMMAND_FORMAT : FEATURE_LEVEL;
 }
 
 uint32_t __wrap_cluster_feature_level_agreed(const struct cluster *cluster)

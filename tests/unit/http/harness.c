@@ -172,6 +172,11 @@ void harness_certify(struct harness *h)
     certificates_end();
 }
 
+static size_t kept_part(const struct http_request *request)
+{
+    return request->path.size == 4 && memcmp(request->path.data, "/cut", 4) == 0 ? 2 : 0;
+}
+
 void harness_start(struct harness *h, const struct http_limits *limits)
 {
     struct error err;
@@ -184,6 +189,7 @@ void harness_start(struct harness *h, const struct http_limits *limits)
         .handler = handle,
         .handler_arg = h,
         .admit = admit,
+        .kept_part = kept_part,
         .problem = problem,
         .problem_arg = h,
         .common_headers = common_headers,

@@ -313,6 +313,42 @@ static void test_body_cap(void **state)
     harness_stop(&h);
 }
 
+/* The discarded middle counts towards HTTP_CUT_BODY_MAX, and towards no other limit. */
+static void test_cut_body_cap(void **state)
+{
+    struct harness h;
+    struct http_limits limits = harness_limits();
+    (void)state;
+    limits.max_body_bytes = limits.max_bodies_total_bytes = 4;
+    harness_start(&h, &limits);
+    for (unsigned i = 0; i < 4; i++) {
+        unsigned is_chunked = i / 2, extra = i % 2;
+        struct client c;
+        char request[256];
+        size_t at = 0;
+        if (is_chunked)
+            (void)snprintf(
+                request, sizeof request,
+                "POST /cut HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n8\r\n01234567\r\n%x\r\n89",
+                HTTP_CUT_BODY_MAX - 8 + extra);
+        else
+            (void)snprintf(request, sizeof request,
+                           "POST /cut HTTP/1.1\r\nHost: a\r\nContent-Length: %u\r\n\r\n0123456789",
+                           HTTP_CUT_BODY_MAX + extra);
+        client_connect(&h, &c);
+        assert_true(client_send(&h, &c, request, strlen(request)));
+        harness_settle(&h);
+        client_take(&c);
+        if (extra == 0)
+            assert_int_equal(c.in.size, 0);
+        else
+            assert_int_equal(client_await(&h, &c, &at, false).status, 413);
+        client_close(&c);
+    }
+    await_no_connections(&h);
+    harness_stop(&h);
+}
+
 static void test_bodies_total_cap(void **state)
 {
     static const char head[] = "POST /b HTTP/1.1\r\nHost: a\r\nContent-Length: 60000\r\n\r\n";
@@ -742,6 +778,7 @@ int main(void)
         cmocka_unit_test(test_max_connections),
         cmocka_unit_test(test_many_refused),
         cmocka_unit_test(test_body_cap),
+        cmocka_unit_test(test_cut_body_cap),
         cmocka_unit_test(test_bodies_total_cap),
         cmocka_unit_test(test_chunk_size),
         cmocka_unit_test(test_drain_of_input),

@@ -130,6 +130,8 @@ static void encode(enum command_type type, struct buffer *out)
     case COMMAND_NOTE:
     case COMMAND_BACKFILL:
     case COMMAND_PING:
+    case COMMAND_PING_KEY:
+    case COMMAND_PING_EXTEND:
     case COMMAND_STRIKE:
     case COMMAND_RELEASE:
         break; /* format 2 alone: test_rules.c, test_strikes.c */
@@ -291,6 +293,8 @@ static bool decode(enum command_type type, struct reader r)
     case COMMAND_NOTE:
     case COMMAND_BACKFILL:
     case COMMAND_PING:
+    case COMMAND_PING_KEY:
+    case COMMAND_PING_EXTEND:
     case COMMAND_STRIKE:
     case COMMAND_RELEASE:
         break;

@@ -1,0 +1,108 @@
+"""What stays of a job and its runs as time passes, and the order of runs after an outage."""
+# ctest: once release
+import struct
+import subprocess
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from harness import Node, TestCase, rfc3339, wait_for
+
+MONTH_S = 31 * 24 * 3600
+LINES = 30000  # more than the record of a run holds
+
+
+class Later(TestCase):
+    """The node stops, and starts again with a later clock."""
+
+    def begin(self, config=None):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        shim, self.control = Path(folder.name) / "shim.so", Path(folder.name) / "control"
+        source = Path(__file__).resolve().parent / "faults" / "shim.c"
+        subprocess.run(["gcc", "-O2", "-shared", "-fPIC", "-o", shim, source], check=True)
+        self.control.write_bytes(struct.pack("qq", 0, 0))
+        self.node = Node(config, environment={"LD_PRELOAD": str(shim), "CHRONOS_TEST_SHIM": str(self.control)})
+        self.addCleanup(self.node.close)
+        self.node.start()
+
+    def come_back(self, ahead_s):
+        self.node.stop()
+        self.control.write_bytes(struct.pack("qq", int(ahead_s * 1e9), 0))
+        self.node.start()
+
+
+class Retention(Later):
+    def job(self, name, codes):
+        self.node.create(name=name, schedule="@manually", command="true", retry_policy={"max_attempts": 1})
+        return [self.node.ended(self.node.trigger(name, config={"command": f"seq {LINES}; exit {code}"})["id"])["id"] for code in codes]
+
+    def sweep(self, deleted):
+        """A pass begins when an eighth of the history is new."""
+        self.job("fresh", [0] * 6)
+        wait_for(lambda: self.node.get(f"/api/v1/executions/{deleted}").status == 404, "retention")
+
+    def ids(self, name):
+        return [run["id"] for run in reversed(self.node.executions(name))]
+
+    def has_output(self, run):
+        return self.node.get(f"/api/v1/executions/{run}/output").body.count(b"\n") == LINES
+
+    def test_the_newest_runs_stay(self):
+        self.begin()
+        monthly, mended = self.job("monthly", [0]), self.job("mended", [1, 1] + [0] * 12)
+        gone, = self.job("gone", [0])
+        self.node.delete("/api/v1/jobs/gone")
+        self.come_back(MONTH_S)
+        self.sweep(gone)
+        self.assertEqual((self.ids("monthly"), self.ids("mended")), (monthly, [mended[1]] + mended[-10:]))
+        wait_for(lambda: not self.has_output(mended[-2]), "old output to go")
+        self.assertEqual([run for run in self.ids("monthly") + self.ids("mended") if self.has_output(run)], [*monthly, mended[1], mended[-1]])
+
+    def test_the_key_turns_it_off(self):
+        self.begin("storage: {executions_kept: 0}\n")
+        only, = self.job("monthly", [0])
+        self.come_back(MONTH_S)
+        self.sweep(only)
+
+    def test_the_limit_by_count_spares_nothing(self):
+        self.begin("storage: {executions_per_job: 2}\n")
+        runs = self.job("mended", [1, 0, 0])
+        self.sweep(runs[0])
+        self.assertEqual(self.ids("mended"), runs[1:])
+
+
+class Order(Later):
+    def test_the_oldest_due_time_runs_first(self):
+        self.begin()
+        for how in ("queue_all", "forbid"):
+            self.node.create(name=how, schedule="*/3 * * * * *", concurrency=how, missed_run_policy="execute_all",
+                             command=f"echo $CHRONOS_SCHEDULED_TIME >>{self.node.work}/{how}")
+        self.come_back(30)
+        for how in ("queue_all", "forbid"):
+            path = self.node.work / how
+            wait_for(lambda: path.exists() and len(path.read_text().split()) >= 10, "the runs of the outage")
+            times = path.read_text().split()
+            self.assertEqual(times, sorted(times))
+            self.assertTrue(any(run["trigger"] == "catchup" for run in self.node.executions(how)))
+
+
+class AfterLast(TestCase):
+    def test_delete_on_success(self):
+        with Node() as node:
+            at, mended = f"@at {rfc3339(time.time() + 3)}", node.work / "mended"
+            for name, command, when in (("good", "true", {"schedule": at}), ("bad", f"test -e {mended}", {"schedule": at}),
+                                        ("counted", "true", {"schedule": "@every 1s", "max_runs": 2})):
+                node.create(name=name, command=command, after_last="delete_on_success", retry_policy={"max_attempts": 1}, **when)
+            failed, = wait_for(lambda: node.executions("bad", status="failed"), "the failure")
+            wait_for(lambda: [job["name"] for job in node.get("/api/v1/jobs").json["jobs"]] == ["bad"], "the others to go")
+            self.assertEqual(node.ended(node.trigger("bad")["id"])["status"], "failed")
+            self.assertEqual(node.get("/api/v1/jobs/bad").json["disabled_reason"], "ended")
+            mended.touch()
+            node.trigger("bad")
+            wait_for(lambda: node.get("/api/v1/jobs/bad").status == 404, "the job to go")
+
+
+if __name__ == "__main__":
+    unittest.main()
