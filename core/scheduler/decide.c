@@ -325,8 +325,16 @@ static void add_refused(struct scheduler *s, const struct walk *walk, struct dec
     }
 }
 
-/* Slots that are on time come first, then catch-up; under `replace` the newest comes last, because it wins. If not
- * all fit, the decision takes them strictly in order of time, so that the mark can move to the last one taken. */
+/* Runs that wait for each other start in the order of the decision, and under `replace` the last one wins. Under
+ * `queue` and at feature level 1 under `forbid`, a slot that is on time would be skipped behind missed ones. */
+static bool is_oldest_first(const struct scheduler *s, const struct job *job)
+{
+    return job->concurrency == CONCURRENCY_REPLACE || job->concurrency == CONCURRENCY_QUEUE_ALL ||
+           (job->concurrency == CONCURRENCY_FORBID && s->now.feature_level >= COMMAND_FORMAT_TAGGED);
+}
+
+/* Unless the oldest must be first, slots that are on time come before catch-up. If not all fit, the decision takes them
+ * strictly in order of time, so that the mark can move to the last one taken. */
 static void decide(struct scheduler *s, struct walk *walk, struct decision *ret)
 {
     struct job *job = walk->job;
@@ -339,11 +347,11 @@ static void decide(struct scheduler *s, struct walk *walk, struct decision *ret)
                              .from_mark_ms = walk->from_ms,
                              .slots = s->slots,
                              .ranges = s->ranges};
-    if (job->concurrency != CONCURRENCY_REPLACE)
+    if (!is_oldest_first(s, job))
         add_on_time(s, walk, ret, on_time, homes);
     for (uint32_t i = 0; i < caught; i++)
         add_slot(s, ret, *kept_slot(walk, i), TRIGGER_CATCHUP, walk->now_ms, homes);
-    if (job->concurrency == CONCURRENCY_REPLACE)
+    if (is_oldest_first(s, job))
         add_on_time(s, walk, ret, on_time, homes);
     for (uint32_t i = 0; i < walk->part_count; i++)
         s->ranges[ret->range_count++] = walk->parts[i];
