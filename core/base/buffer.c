@@ -172,6 +172,17 @@ static bool is_continuation(uint8_t byte)
     return (byte & 0xC0) == 0x80;
 }
 
+struct bytes text_last_lines(const char *text, uint32_t count, size_t max)
+{
+    const char *end = text + strlen(text);
+    while (end > text && strchr(" \t\r\n", end[-1]) != NULL)
+        end--;
+    const char *begin = end;
+    while (begin > text && (begin[-1] != '\n' || --count > 0))
+        begin--;
+    return utf8_last((struct bytes){begin, (size_t)(end - begin)}, max);
+}
+
 size_t utf8_cut(const char *text, size_t size, size_t max)
 {
     if (size <= max)

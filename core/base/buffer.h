@@ -53,6 +53,8 @@ size_t decimal_format(uint64_t value, char out[DECIMAL_TEXT_SIZE]);
 size_t utf8_cut(const char *text, size_t size, size_t max);
 /* The last `max` bytes, or up to 3 fewer, so that they do not begin within a character. */
 struct bytes utf8_last(struct bytes text, size_t max);
+/* The last lines of a text without its blank end, and of those at most the last `max` bytes; borrowed. */
+struct bytes text_last_lines(const char *text, uint32_t count, size_t max);
 /* Strict UTF-8 (no surrogates, no overlong forms). On failure *ret_at is the offset of the first bad byte. */
 bool utf8_valid(const void *data, size_t size, size_t *ret_at); /* ret_at may be NULL */
 /* Size of the valid UTF-8 sequence at the front, 1 to 4 bytes; 0 if there is none. */

@@ -104,7 +104,9 @@ enum {
     BACKFILLS_MAX = 1000,        /* of all jobs: the leader looks at each of them in every turn */
     BACKFILL_SLOTS_MAX = 100000,
     BACKFILL_PARALLEL_MAX = 100,
-    EVENTS_LISTED_MAX = 100, /* in one message; the rest is counted */
+    EVENTS_LISTED_MAX = 100, /* in one message; level 2 counts the rest */
+    MESSAGE_OUTPUT_LINES = 10, /* of a failed run in a message */
+    MESSAGE_OUTPUT_MAX = 1000, /* bytes of these lines */
 
     /* Runs. */
     ATTEMPTS_MAX = 100,

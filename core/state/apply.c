@@ -34,6 +34,8 @@ static enum status dispatch(struct apply *a, enum command_type type)
 {
     if (type >= COMMAND_RESOURCE_PUT && type <= COMMAND_PING_EXTEND && !a->is_tagged)
         return apply_malformed(a); /* these exist in format 2 alone */
+    if ((type == COMMAND_OWE || type == COMMAND_HOLD) && !a->is_level_3)
+        return apply_malformed(a);
     switch (type) {
     case COMMAND_NOOP:
         return apply_noop(a);
@@ -85,6 +87,10 @@ static enum status dispatch(struct apply *a, enum command_type type)
         return apply_strike(a);
     case COMMAND_RELEASE:
         return apply_release(a);
+    case COMMAND_OWE:
+        return apply_owe(a);
+    case COMMAND_HOLD:
+        return apply_hold(a);
     case COMMAND_RESTORE:
         return apply_restore(a);
     case COMMAND_FEATURE_LEVEL:

@@ -2,7 +2,7 @@
  */
 #include <string.h>
 
-#include "state/apply_internal.h"
+#include "state/rounds_internal.h"
 
 static enum status load(struct apply *a, const struct backfill_key *key, struct backfill_row *ret)
 {
@@ -16,27 +16,16 @@ static enum status load(struct apply *a, const struct backfill_key *key, struct 
     return status ? state_wrap_row(a->err, STATE_BACKFILLS, KEY_BYTES(*key)) : STATUS_OK;
 }
 
-static enum status publish(struct apply *a, const struct backfill_key *key, struct bytes row)
-{
-    struct state_change *change = state_changes_add(a->changes, CHANGE_BACKFILL, 0);
-    if (change != NULL && state_changes_keyed_row(a->changes, change, KEY_BYTES(*key), row))
-        return STATUS_OK;
-    return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
-}
-
 static enum status save(struct apply *a, const struct backfill_key *key, const struct backfill_row *backfill)
 {
-    buffer_clear(&a->state->row);
-    backfill_row_encode(backfill, &a->state->row);
-    if (a->state->row.failed)
-        return apply_buffer_failed(a, &a->state->row, "a row of backfills");
-    enum status status = publish(a, key, buffer_bytes(&a->state->row));
-    return status ? status : apply_put(a, STATE_BACKFILLS, KEY_BYTES(*key), buffer_bytes(&a->state->row));
+    backfill_row_encode(backfill, apply_new_row(a));
+    enum status status = apply_publish(a, CHANGE_BACKFILL, KEY_BYTES(*key), buffer_bytes(&a->state->row));
+    return status ? status : apply_put_row(a, STATE_BACKFILLS, KEY_BYTES(*key));
 }
 
 static enum status drop(struct apply *a, const struct backfill_key *key)
 {
-    enum status status = publish(a, key, (struct bytes){NULL, 0});
+    enum status status = apply_publish(a, CHANGE_BACKFILL, KEY_BYTES(*key), (struct bytes){NULL, 0});
     return status ? status : apply_delete(a, STATE_BACKFILLS, KEY_BYTES(*key));
 }
 
@@ -46,10 +35,20 @@ static bool is_done(const struct backfill_row *backfill)
     return backfill->active == 0 && backfill->position >= backfill->total;
 }
 
+/* How many of the `left` slots that follow have this time: the runs on the other nodes. */
+static uint32_t count_siblings(struct reader slots, uint32_t left, uint32_t node_count, int64_t scheduled_ms)
+{
+    uint32_t count = 0;
+    while (count < left && take_backfill_slot(&slots, node_count).scheduled_ms == scheduled_ms && !slots.failed)
+        count++;
+    return count;
+}
+
 static enum status begin_runs(struct apply *a, const struct backfill *command, struct reader *slots,
                               struct job_spec *spec, struct backfill_row *backfill)
 {
     struct job_marks marks;
+    struct siblings siblings = {.left = 0};
     enum status status = need_marks(a, spec->serial, &marks);
     begin_runs_of_job(a);
     for (uint32_t i = 0; i < command->slot_count && !status; i++) {
@@ -66,7 +65,11 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
         run.pinned = slot.home != 0;
         if (run.pinned)
             memcpy(run.node, command->nodes[slot.home - 1].name, sizeof run.node);
-        status = begin_run(a, spec, &marks, &run, false, NULL);
+        if (run.pinned && a->is_level_3)
+            status = round_join(a, spec, &marks, &run, &siblings,
+                                count_siblings(*slots, command->slot_count - i - 1, command->node_count, slot.scheduled_ms));
+        if (!status)
+            status = begin_run(a, spec, &marks, &run, false, NULL);
         backfill->active += run.phase != 0;
         backfill->ended += run.phase == 0; /* skipped at once; end_backfill_run has changed the row that is replaced */
         backfill->failed += run.phase == 0;
@@ -180,6 +183,17 @@ enum status end_backfill_run(struct apply *a, const struct open_run *run, const 
     backfill.active -= backfill.active > 0;
     backfill.ended++;
     backfill.failed += end->status != RUN_SUCCESS;
+    return is_done(&backfill) ? drop(a, &key) : save(a, &key, &backfill);
+}
+
+enum status hold_backfill(struct apply *a, uint64_t serial, const struct id *id, bool holds)
+{
+    struct backfill_key key = backfill_key(serial, id);
+    struct backfill_row backfill;
+    enum status status = load(a, &key, &backfill);
+    if (status)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    backfill.active += holds ? 1 : -(backfill.active > 0);
     return is_done(&backfill) ? drop(a, &key) : save(a, &key, &backfill);
 }
 

@@ -1,7 +1,8 @@
 /* DECIDE and TRIGGER: create runs for slots (apply_overlap.c), or record dropped slots. */
+#include <stdio.h>
 #include <string.h>
 
-#include "state/apply_internal.h"
+#include "state/rounds_internal.h"
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
 {
@@ -9,10 +10,30 @@ bool decision_fits(const struct decision *decision, const struct job_spec *spec,
            decision->from_mark_ms == marks->mark_ms && decision->to_mark_ms >= decision->from_mark_ms;
 }
 
+/* The slots of a decision, while they get their runs. */
+struct beginning {
+    struct reader slots; /* those that follow the current one */
+    uint32_t left;
+    const struct placement_node *nodes;
+    uint32_t node_count;
+    struct siblings siblings;
+};
+
+/* How many of the slots that follow have this time: the runs on the other nodes. */
+static uint32_t count_siblings(const struct beginning *b, int64_t scheduled_ms)
+{
+    struct reader slots = b->slots;
+    uint32_t count = 0;
+    while (count < b->left && take_slot(&slots, b->node_count).scheduled_ms == scheduled_ms && !slots.failed)
+        count++;
+    return count;
+}
+
 /* *ret_begun false: the run is skipped at once. */
 static enum status begin_slot(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
-                              const struct decided_slot *slot, const struct placement_node *nodes, bool *ret_begun)
+                              const struct decided_slot *slot, struct beginning *b, bool *ret_begun)
 {
+    const struct placement_node *nodes = b->nodes;
     struct open_run run = {
         .execution = slot->execution,
         .trigger = slot->trigger,
@@ -27,7 +48,10 @@ static enum status begin_slot(struct apply *a, const struct job_spec *spec, stru
         return status;
     if (run.pinned && slot->home != 0)
         memcpy(run.node, nodes[slot->home - 1].name, sizeof run.node);
-    status = begin_run(a, spec, marks, &run, false, slot->node == NODE_NONE ? NULL : &nodes[slot->node]);
+    if (run.pinned && a->is_level_3)
+        status = round_join(a, spec, marks, &run, &b->siblings, count_siblings(b, slot->scheduled_ms));
+    if (!status)
+        status = begin_run(a, spec, marks, &run, false, slot->node == NODE_NONE ? NULL : &nodes[slot->node]);
     *ret_begun = run.phase != 0;
     return status;
 }
@@ -85,12 +109,22 @@ static enum status publish_dropped(struct apply *a, uint64_t serial, const struc
     return STATUS_OK;
 }
 
-static enum status drop_range(struct apply *a, const struct job_spec *spec, const struct decision *decision,
+/* Level 3: due times without a run count for health, and are ends for the jobs below. */
+static enum status follow_dropped(struct apply *a, uint64_t serial, struct job_marks *marks, const struct decision *decision,
+                                  const struct decided_range *dropped)
+{
+    enum status status = health_miss(a, serial, dropped, decision->slot_count > 0);
+    return status || (marks->flags & MARKS_HAS_DEPENDENTS) == 0 ? status : round_drop(a, serial, marks, dropped);
+}
+
+static enum status drop_range(struct apply *a, const struct job_spec *spec, struct job_marks *marks, const struct decision *decision,
                               const struct decided_range *dropped)
 {
     uint64_t serial = spec->serial;
     bool is_alone = decision->range_count == 1 && decision->slot_count == 0, joined = false;
     enum status status = note_missed(a, spec, dropped);
+    if (!status && a->is_level_3)
+        status = follow_dropped(a, serial, marks, decision, dropped);
     if (!status && is_alone && is_continued(dropped->reason))
         status = continue_range(a, serial, decision, dropped, &joined);
     if (status || joined)
@@ -119,6 +153,7 @@ static enum status drop_range(struct apply *a, const struct job_spec *spec, cons
 struct left_out {
     struct apply *a;
     const struct job_spec *spec;
+    struct job_marks *marks;
     const struct decision *decision;
     struct reader ranges; /* of the decision: where one lies between two slots, they do not share a range */
     struct decided_range range;
@@ -128,7 +163,7 @@ static enum status end_range(struct left_out *left)
 {
     enum status status = STATUS_OK;
     if (left->range.count > 0)
-        status = drop_range(left->a, left->spec, left->decision, &left->range);
+        status = drop_range(left->a, left->spec, left->marks, left->decision, &left->range);
     left->range = (struct decided_range){.count = 0};
     return status;
 }
@@ -156,14 +191,13 @@ static enum status leave_out(struct left_out *left, int64_t slot_ms)
     return status;
 }
 
-static enum status begin_or_leave_out(struct left_out *left, struct job_marks *marks, const struct decided_slot *slot,
-                                      const struct placement_node *nodes)
+static enum status begin_or_leave_out(struct left_out *left, const struct decided_slot *slot, struct beginning *b)
 {
     bool takes, begun = true;
     enum status status = may_begin(left->a, left->spec, slot, &takes);
     if (status || !takes)
         return status ? status : leave_out(left, slot->scheduled_ms);
-    status = begin_slot(left->a, left->spec, marks, slot, nodes, &begun);
+    status = begin_slot(left->a, left->spec, left->marks, slot, b, &begun);
     return status || !begun ? status : count_slot(left->a, left->spec, slot);
 }
 
@@ -171,15 +205,17 @@ enum status run_decision(struct apply *a, struct decision_reader *decision, cons
                          struct job_marks *marks, const struct placement_node *nodes, uint32_t node_count)
 {
     enum status status = STATUS_OK;
-    struct left_out left = {.a = a, .spec = spec, .decision = &decision->decision, .ranges = decision->ranges};
+    struct left_out left = {.a = a, .spec = spec, .marks = marks, .decision = &decision->decision, .ranges = decision->ranges};
+    struct beginning b = {.slots = decision->slots, .left = decision->decision.slot_count, .nodes = nodes, .node_count = node_count};
     begin_runs_of_job(a);
     for (uint32_t i = 0; !status && i < decision->decision.range_count; i++) {
         struct decided_range range = take_range(&decision->ranges);
-        status = decision->ranges.failed ? apply_malformed(a) : drop_range(a, spec, &decision->decision, &range);
+        status = decision->ranges.failed ? apply_malformed(a) : drop_range(a, spec, marks, &decision->decision, &range);
     }
-    for (uint32_t i = 0; !status && i < decision->decision.slot_count; i++) {
-        struct decided_slot slot = take_slot(&decision->slots, node_count);
-        status = decision->slots.failed ? apply_malformed(a) : begin_or_leave_out(&left, marks, &slot, nodes);
+    while (!status && b.left > 0) {
+        struct decided_slot slot = take_slot(&b.slots, node_count);
+        b.left--;
+        status = b.slots.failed ? apply_malformed(a) : begin_or_leave_out(&left, &slot, &b);
     }
     if (!status)
         status = end_range(&left);
@@ -276,10 +312,25 @@ struct triggering {
     struct job_marks *marks;
     struct trigger_cause cause;
     struct run_extras extras;
+    uint32_t count; /* of the runs; 0 once the first one has begun their round */
+    /* Level 3: the step that an event START names. */
+    struct event_row start; /* without its texts */
+    enum reason skipped_as; /* NONE: it runs */
+    char error[ERROR_TEXT_SIZE];
 };
 
+static enum status begin_round(struct apply *a, struct triggering *t, struct open_run *run)
+{
+    const struct id *replayed = id_is_zero(&t->cause.replayed) ? NULL : &t->cause.replayed;
+    enum status status = !id_is_zero(&t->start.round) ? round_continue(a, &t->start, t->count, &run->extras)
+                                                      : round_begin(a, t->spec, t->marks, run, t->count, replayed);
+    t->extras = run->extras;
+    t->count = 0;
+    return status;
+}
+
 /* `node` NULL: no node yet. */
-static enum status trigger_one(struct apply *a, const struct triggering *t, struct open_run *run,
+static enum status trigger_one(struct apply *a, struct triggering *t, struct open_run *run,
                                const struct placement_node *node)
 {
     run->trigger = t->cause.trigger;
@@ -288,14 +339,19 @@ static enum status trigger_one(struct apply *a, const struct triggering *t, stru
     run->job_version = t->cause.job_version;
     memcpy(run->executor, t->cause.executor, sizeof run->executor);
     run->extras = t->extras;
+    enum status status = a->is_level_3 && t->count > 0 ? begin_round(a, t, run) : STATUS_OK;
+    if (status)
+        return status;
     if (t->cause.trigger == TRIGGER_DEPENDENCY && t->command->reason == REASON_PAUSED)
-        return skip_run(a, t->spec, t->marks, run, REASON_PAUSED);
+        return skip_run(a, t->spec, t->marks, run, REASON_PAUSED, NULL);
+    if (t->skipped_as != REASON_NONE)
+        return skip_run(a, t->spec, t->marks, run, t->skipped_as, t->error);
     if ((t->marks->flags & MARKS_IS_QUARANTINED) != 0)
-        return skip_run(a, t->spec, t->marks, run, REASON_QUARANTINED);
+        return skip_run(a, t->spec, t->marks, run, REASON_QUARANTINED, NULL);
     return begin_run(a, t->spec, t->marks, run, t->command->force, node);
 }
 
-static enum status trigger_on_any(struct apply *a, const struct triggering *t)
+static enum status trigger_on_any(struct apply *a, struct triggering *t)
 {
     struct open_run run = {.execution = t->command->execution, .reason = t->command->reason};
     struct placement_node node = t->command->node;
@@ -307,7 +363,7 @@ static enum status trigger_on_any(struct apply *a, const struct triggering *t)
     return status ? status : trigger_one(a, t, &run, node.name[0] == '\0' ? NULL : &node);
 }
 
-static enum status trigger_on_all(struct apply *a, const struct triggering *t)
+static enum status trigger_on_all(struct apply *a, struct triggering *t)
 {
     enum status status = STATUS_OK;
     begin_runs_of_job(a);
@@ -335,10 +391,44 @@ static enum status version_is_kept(struct apply *a, const struct job_spec *spec,
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* A step that was active in a restored snapshot may have run since, so it does not start. */
+static enum status take_step(struct apply *a, struct triggering *t, const struct event_row *start)
+{
+    struct round_row round;
+    t->start = (struct event_row){.serial = start->serial, .round = start->round};
+    t->skipped_as = (enum reason)start->reason;
+    (void)snprintf(t->error, sizeof t->error, "%s", start->error.size > 0 ? (const char *)start->error.data : "");
+    enum status status = load_round(a, &start->round, &round);
+    if (round.is_restored && t->skipped_as == REASON_NONE)
+        t->skipped_as = REASON_RESTORED;
+    return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(start->round)) : status;
+}
+
+/* The events START that the run answers name its parents. */
+static enum status take_starts(struct apply *a, struct triggering *t)
+{
+    struct buffer *parents = &a->state->context;
+    enum status status = STATUS_OK;
+    buffer_clear(parents);
+    for (uint32_t i = 0; i < t->cause.event_count && !status; i++) {
+        struct event_key key = caused_event_at(&a->own, i).key;
+        struct event_row event;
+        status = load_event(a, &key, &event);
+        if (status)
+            return status;
+        buffer_append(parents, event.executions.data, event.executions.size);
+        if (!id_is_zero(&event.round))
+            status = take_step(a, t, &event);
+        if (!status)
+            status = remove_event(a, &key);
+    }
+    t->extras.parents = buffer_bytes(parents);
+    return !status && parents->failed ? apply_buffer_failed(a, parents, "a list of runs") : status;
+}
+
 /* Refuses the entry where what it answers is gone. */
 static enum status take_cause(struct apply *a, struct triggering *t)
 {
-    struct open_run run = {.attempt = 0};
     bool is_kept = true, are_there = true;
     t->cause = (struct trigger_cause){.trigger = TRIGGER_MANUAL};
     if (!a->is_tagged)
@@ -349,10 +439,11 @@ static enum status take_cause(struct apply *a, struct triggering *t)
     if (!status && !is_kept)
         return apply_refuse(a, STATUS_CONFLICT);
     if (!status)
-        status = take_events(a, &t->cause, t->spec->name, &run, &are_there);
+        status = events_are_there(a, &t->cause, &are_there);
     if (!status && !are_there)
         return apply_refuse(a, STATUS_STALE);
-    t->extras = run.extras;
+    if (!status)
+        status = t->cause.trigger == TRIGGER_NOTIFICATION ? take_message(a, &t->cause, t->spec, &t->extras) : take_starts(a, t);
     t->extras.no_dependents = t->cause.no_dependents;
     t->extras.link = t->cause.link;
     return status;
@@ -370,6 +461,10 @@ static enum status trigger(struct apply *a, struct triggering *t)
     enum status status = take_cause(a, t);
     if (status || a->result->status)
         return status;
+    if (!id_is_zero(&t->start.round) && (command->reason == REASON_CALENDAR || !t->spec->enabled))
+        return round_pass_over(a, &t->start, command->reason == REASON_CALENDAR ? REASON_CALENDAR : REASON_DISABLED);
+    on_all = on_all && t->skipped_as == REASON_NONE; /* one run says why */
+    t->count = on_all ? command->home_count : 1;
     status = on_all ? trigger_on_all(a, t) : trigger_on_any(a, t);
     return status ? status : save_marks(a, t->spec->serial, t->marks);
 }

@@ -2,37 +2,31 @@
  * new leader goes on where the old one stopped. */
 #include <string.h>
 
-#include "base/json.h"
-#include "state/apply_internal.h"
+#include "state/rounds_internal.h"
 #include "state/members.h"
 
 /* --- rows --- */
 
-static enum status publish(struct apply *a, const struct event_key *key, struct bytes row)
-{
-    struct state_change *change = state_changes_add(a->changes, CHANGE_EVENT, 0);
-    if (change == NULL)
-        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
-    return state_changes_keyed_row(a->changes, change, KEY_BYTES(*key), row)
-               ? STATUS_OK
-               : error_set(a->err, STATUS_NO_MEMORY, "out of memory for an event");
-}
-
 enum status save_event(struct apply *a, const struct event_key *key, const struct event_row *event)
 {
-    struct buffer *row = &a->state->row;
-    buffer_clear(row);
-    event_row_encode(event, row);
-    if (row->failed)
-        return apply_buffer_failed(a, row, "a row of events");
-    enum status status = publish(a, key, buffer_bytes(row));
-    return status ? status : apply_put(a, STATE_EVENTS, KEY_BYTES(*key), buffer_bytes(row));
+    event_row_encode(event, apply_new_row(a));
+    enum status status = apply_publish(a, CHANGE_EVENT, KEY_BYTES(*key), buffer_bytes(&a->state->row));
+    return status ? status : apply_put_row(a, STATE_EVENTS, KEY_BYTES(*key));
 }
 
+/* At level 3 a message gets the id and the present name of its job, unless that is deleted. */
 enum status add_event(struct apply *a, const struct event_row *event)
 {
     struct event_key key = event_key(a->result->index, a->event_count++);
-    return save_event(a, &key, event);
+    struct event_row named = *event;
+    struct job_spec spec;
+    bool is_named = a->is_level_3 && job_event_is_message((enum job_event)event->kind);
+    enum status status = is_named ? glance_spec(a, (uint64_t)event->serial, &spec) : STATUS_NOT_FOUND;
+    if (!status) {
+        named.job = spec.id;
+        named.job_name = texts_one(spec.name);
+    }
+    return status && status != STATUS_NOT_FOUND ? status : save_event(a, &key, &named);
 }
 
 enum status load_event(struct apply *a, const struct event_key *key, struct event_row *ret)
@@ -49,7 +43,7 @@ enum status load_event(struct apply *a, const struct event_key *key, struct even
 
 enum status remove_event(struct apply *a, const struct event_key *key)
 {
-    enum status status = publish(a, key, (struct bytes){NULL, 0});
+    enum status status = apply_publish(a, CHANGE_EVENT, KEY_BYTES(*key), (struct bytes){NULL, 0});
     return status ? status : apply_delete(a, STATE_EVENTS, KEY_BYTES(*key));
 }
 
@@ -99,8 +93,7 @@ enum status note_end(struct apply *a, const struct open_run *run, const struct r
     return add_event(a, &event);
 }
 
-enum status note_disabled(struct apply *a, const struct job_spec *spec, const struct open_run *run,
-                          enum run_status ended, int64_t failures)
+enum status note_disabled(struct apply *a, const struct job_spec *spec, enum run_status ended, int64_t failures, int64_t scheduled_ms, const struct id *execution)
 {
     if (a->state->work.notifier_count == 0)
         return STATUS_OK;
@@ -109,17 +102,18 @@ enum status note_disabled(struct apply *a, const struct job_spec *spec, const st
                               .at_ms = a->wall_ms,
                               .status = ended,
                               .reason = REASON_FAILURES,
-                              .scheduled_ms = run->scheduled_ms,
+                              .scheduled_ms = scheduled_ms,
                               .count = failures,
                               .job_name = texts_one(spec->name),
-                              .executions = {run->execution.bytes, sizeof run->execution.bytes}};
+                              .executions = KEY_BYTES(*execution)};
     return add_event(a, &event);
 }
 
 enum status note_quarantined(struct apply *a, const struct job_spec *spec, const char *why)
 {
-    if (a->state->work.notifier_count == 0)
-        return STATUS_OK;
+    enum status status = a->is_level_3 ? health_quarantine(a, spec->serial, why) : STATUS_OK;
+    if (status || a->state->work.notifier_count == 0)
+        return status;
     struct event_row event = {.kind = EVENT_FAILED,
                               .serial = (int64_t)spec->serial,
                               .at_ms = a->wall_ms,
@@ -158,9 +152,12 @@ static enum status note_running(struct apply *a, const struct note *note)
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;
     }
+    struct job_marks marks;
+    if (!status)
+        status = need_marks(a, run.serial, &marks);
     if (status)
         return status;
-    run.extras.is_warned = 1;
+    run.extras.is_warned = a->is_level_3 && !marks.deleted ? WARNED_AS_SLOW : WARNED_AT_LEVEL_2;
     struct event_row event = {.kind = EVENT_RUNNING_TOO_LONG,
                               .serial = (int64_t)run.serial,
                               .at_ms = a->wall_ms,
@@ -171,6 +168,8 @@ static enum status note_running(struct apply *a, const struct note *note)
                               .job_name = texts_one(run.job_name),
                               .executions = {run.execution.bytes, sizeof run.execution.bytes}};
     status = save_open(a, &run);
+    if (!status && run.extras.is_warned == WARNED_AS_SLOW)
+        status = health_set_slow(a, &run, true);
     return status || a->state->work.notifier_count == 0 ? status : add_event(a, &event);
 }
 
@@ -196,6 +195,8 @@ static enum status note_silent(struct apply *a, const struct note *note)
                               .count = 1,
                               .job_name = texts_one(spec.name)};
     status = save_tally(a, note->serial, &tally);
+    if (!status)
+        status = health_set_silent(a, note->serial, event.scheduled_ms);
     return status || a->state->work.notifier_count == 0 ? status : add_event(a, &event);
 }
 
@@ -215,61 +216,7 @@ enum status apply_note(struct apply *a)
 
 /* --- a TRIGGER that answers events --- */
 
-/* One member of "events" in a message's context. */
-static void write_event(struct json_writer *w, const struct event_row *event)
-{
-    json_object_begin(w);
-    json_member_string(w, "event", job_event_name((enum job_event)event->kind));
-    json_member_string(w, "job", event->job_name.data);
-    json_member_time(w, "at", event->at_ms);
-    json_member_time(w, "scheduled_time", event->scheduled_ms);
-    if (event->executions.size == sizeof(struct id)) {
-        struct id execution;
-        char text[ID_TEXT_SIZE];
-        memcpy(execution.bytes, event->executions.data, sizeof execution.bytes);
-        id_format(EXECUTION_ID_PREFIX, &execution, text);
-        json_member_string(w, "execution", text);
-        json_member_string(w, "status", run_status_name((enum run_status)event->status));
-        json_member_int(w, "attempts", event->attempts);
-    }
-    if (event->reason != REASON_NONE)
-        json_member_string(w, "reason", reason_name((enum reason)event->reason));
-    if (event->count > 1)
-        json_member_int(w, "count", event->count);
-    if (event->error.size > 0)
-        json_member_string(w, "error", event->error.data);
-    json_object_end(w);
-}
-
-/* How many events of each kind the message has, the unlisted ones too. */
-static void write_counts(struct json_writer *w, const uint32_t counts[EVENT_COUNT])
-{
-    json_key(w, "counts");
-    json_object_begin(w);
-    for (int kind = 0; kind < EVENT_COUNT; kind++)
-        if (counts[kind] > 0)
-            json_member_int(w, job_event_name((enum job_event)kind), counts[kind]);
-    json_object_end(w);
-}
-
-/* Done for this notifier; for all of them where it is the last. */
-static enum status mark_told(struct apply *a, const struct caused_event *item, struct event_row *event,
-                             const char *notifier)
-{
-    struct buffer told;
-    if (item->is_last)
-        return remove_event(a, &item->key);
-    buffer_init(&told, (size_t)NOTIFIERS_MAX * JOB_NAME_TEXT_SIZE);
-    buffer_append(&told, event->told.data, event->told.size);
-    texts_add(&told, notifier);
-    event->told = buffer_bytes(&told);
-    enum status status =
-        told.failed ? apply_buffer_failed(a, &told, "a list of notifiers") : save_event(a, &item->key, event);
-    buffer_deinit(&told);
-    return status;
-}
-
-static enum status are_there(struct apply *a, const struct trigger_cause *cause, bool *ret)
+enum status events_are_there(struct apply *a, const struct trigger_cause *cause, bool *ret)
 {
     enum status status = STATUS_OK;
     *ret = true;
@@ -280,62 +227,4 @@ static enum status are_there(struct apply *a, const struct trigger_cause *cause,
         *ret = status == STATUS_OK;
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
-
-/* A message without events is a test: it has one that looks real. */
-static void write_sample(struct apply *a, struct json_writer *w)
-{
-    static const char job[] = "sample", error[] = "This is a test of the notifier.";
-    write_event(w, &(struct event_row){.kind = EVENT_FAILED,
-                                       .at_ms = a->wall_ms,
-                                       .scheduled_ms = a->wall_ms,
-                                       .status = RUN_FAILED,
-                                       .attempts = 1,
-                                       .job_name = {job, sizeof job},
-                                       .error = {error, sizeof error},
-                                       .executions = {a->result->id.bytes, sizeof a->result->id.bytes}});
-}
-
-enum status take_events(struct apply *a, const struct trigger_cause *cause, const char *notifier, struct open_run *run,
-                        bool *ret)
-{
-    struct buffer *context = &a->state->context;
-    struct json_writer w;
-    uint32_t counts[EVENT_COUNT] = {0};
-    bool tells = cause->trigger == TRIGGER_NOTIFICATION;
-    enum status status = are_there(a, cause, ret);
-    if (status || !*ret || (cause->event_count == 0 && !tells))
-        return status;
-    buffer_clear(context);
-    w = json_writer_on(context);
-    if (tells) {
-        json_object_begin(&w);
-        json_member_int(&w, "total", cause->event_count > 0 ? cause->event_count : 1);
-        json_key(&w, "events");
-        json_array_begin(&w);
-        if (cause->event_count == 0)
-            write_sample(a, &w);
-    }
-    for (uint32_t i = 0; i < cause->event_count && !status; i++) {
-        struct caused_event item = caused_event_at(&a->own, i);
-        struct event_row event;
-        status = load_event(a, &item.key, &event);
-        if (!status)
-            counts[event.kind]++;
-        if (!status && tells && i < EVENTS_LISTED_MAX)
-            write_event(&w, &event);
-        else if (!status && !tells)
-            buffer_append(context, event.executions.data, event.executions.size);
-        if (!status)
-            status = tells ? mark_told(a, &item, &event, notifier) : remove_event(a, &item.key);
-    }
-    if (tells) {
-        json_array_end(&w);
-        write_counts(&w, counts);
-        json_object_end(&w);
-    }
-    if (!status && context->failed)
-        return apply_buffer_failed(a, context, "a message");
-    *(tells ? &run->extras.context : &run->extras.parents) = buffer_bytes(context);
-    return status;
 }

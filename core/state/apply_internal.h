@@ -57,6 +57,16 @@ must_use enum status apply_get(struct apply *a, enum state_table table, struct b
 /* Copies the bytes, because a decoded row borrows from them and must outlive the next get or put. */
 must_use enum status apply_keep(struct apply *a, struct buffer *buffer, struct bytes row);
 must_use enum status apply_put(struct apply *a, enum state_table table, struct bytes key, struct bytes row);
+/* The buffer for a row, emptied; apply_put_row writes what the caller has encoded into it. */
+struct buffer *apply_new_row(struct apply *a);
+must_use enum status apply_put_row(struct apply *a, enum state_table table, struct bytes key);
+/* Publishes a change that has a key and a row; an empty row: it is gone. */
+must_use enum status apply_publish(struct apply *a, enum state_change_kind kind, struct bytes key, struct bytes row);
+/* Deletes the rows in [from, to); both empty: all. */
+must_use enum status apply_delete_range(struct apply *a, enum state_table table, struct bytes from, struct bytes to);
+/* Calls `step` for each key that the table has now; `step` may change the table. */
+must_use enum status apply_each_key(struct apply *a, enum state_table table,
+                                    enum status (*step)(struct apply *a, struct bytes key));
 /* Writes a row with a new key; if the key exists, the state is damaged. */
 must_use enum status apply_insert(struct apply *a, enum state_table table, struct bytes key, struct bytes row);
 /* Deletes a row; if it does not exist, the state is damaged. */
@@ -70,6 +80,8 @@ enum status apply_buffer_failed(struct apply *a, const struct buffer *buffer, co
 must_use enum status load_spec(struct apply *a, uint64_t serial, struct job_spec *ret);
 /* Reads a spec that must exist; what an earlier loaded one borrows stays valid. Borrowed until the next peek. */
 must_use enum status peek_spec(struct apply *a, uint64_t serial, struct job_spec *ret);
+/* NOT_FOUND: no such row. Borrowed until the next get or put; what other specs borrow stays valid. */
+must_use enum status glance_spec(struct apply *a, uint64_t serial, struct job_spec *ret);
 must_use enum status load_marks(struct apply *a, uint64_t serial, struct job_marks *ret);
 must_use enum status load_open(struct apply *a, const struct id *execution, struct open_run *ret);
 /* Reads a run that must exist, without its overrides; what an earlier loaded run borrows stays valid. */
@@ -106,9 +118,9 @@ void begin_runs_of_job(struct apply *a);
 /* Creates a run as the job's overlap policy says. `node` NULL: no node yet. Changes `marks`; the caller saves it. */
 must_use enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                struct open_run *run, bool force, const struct placement_node *node);
-/* A run that is skipped at once. Changes `marks`; the caller saves it. */
+/* A run that is skipped at once. `error` may be NULL. Changes `marks`; the caller saves it. */
 must_use enum status skip_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
-                              struct open_run *run, enum reason reason);
+                              struct open_run *run, enum reason reason, const char *error);
 /* Whether a run that waits for others may start. */
 must_use enum status lane_is_free(struct apply *a, const struct open_run *run, const struct job_marks *marks,
                                   bool *ret);
@@ -172,9 +184,20 @@ must_use enum status count_slot(struct apply *a, const struct job_spec *spec, co
 /* Whether the job has had all its runs. */
 must_use enum status has_had_all_runs(struct apply *a, const struct job_spec *spec, bool *ret);
 /* The job disables itself; its version stays, because nobody has edited it. */
-must_use enum status disable_job(struct apply *a, struct job_spec *spec, const struct job_marks *marks,
+must_use enum status disable_job(struct apply *a, struct job_spec *spec, struct job_marks *marks,
                                  enum disabled_reason reason);
-/* A run has ended and stands in `executions`. */
+/* Ends the runs that no node has got yet; for REASON_DISABLED only those of the schedule and of dependencies. Changes
+ * `marks`; the caller saves it. */
+must_use enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks *marks, enum reason reason,
+ bool only_queued);
+/* disable_on_failure and max_silence, for a result that this run stands for. */
+must_use enum status count_result(struct apply *a, uint64_t serial, struct job_marks *marks, enum run_status ended,
+ int64_t scheduled_ms, const struct id *execution);
+/* Runs that level 2 has created under `placement: all`: combines *ret with the status of the slot's other runs. */
+must_use enum status end_of_slot(struct apply *a, const struct open_run *run, enum run_status *ret, bool *ret_is_last);
+/* The locks of an ended run, and its place in a backfill. */
+must_use enum status release_holdings(struct apply *a, const struct open_run *run, const struct run_end *end);
+/* Level 2: a run has ended and stands in `executions`. */
 must_use enum status settle_end(struct apply *a, const struct open_run *run, struct job_marks *marks,
                                 const struct run_end *end);
 /* An edit at level 2: links to what the job names. `before` NULL: a new job. */
@@ -194,6 +217,11 @@ must_use enum status free_locks(struct apply *a, struct open_run *run); /* if it
 
 /* --- apply_links.c --- */
 
+/* The first link of this kind from `from` whose other end is after `after`. NOT_FOUND: there is none. */
+must_use enum status next_link(struct apply *a, enum link_kind kind, uint64_t from, uint64_t after, uint64_t *ret);
+must_use enum status put_link(struct apply *a, const struct link_key *key, const struct link_row *link);
+/* Borrowed until the next get or put. */
+must_use enum status need_parent_link(struct apply *a, uint64_t serial, uint64_t parent, struct link_row *ret);
 /* Are the dependencies possible? *ret: OK, NOT_FOUND (a job is gone), CONFLICT (they close a cycle) or TOO_MANY (the
  * search for a cycle takes too long). */
 must_use enum status check_depends(struct apply *a, const struct id *job, enum status *ret);
@@ -216,14 +244,19 @@ must_use enum status remove_event(struct apply *a, const struct event_key *key);
 must_use enum status note_end(struct apply *a, const struct open_run *run, const struct run_end *end,
                               struct job_marks *marks, uint32_t failures);
 /* Tells them that the job is disabled because of its failures, this run's being the last. */
-must_use enum status note_disabled(struct apply *a, const struct job_spec *spec, const struct open_run *run,
-                                   enum run_status ended, int64_t failures);
+must_use enum status note_disabled(struct apply *a, const struct job_spec *spec, enum run_status ended, int64_t failures,
+ int64_t scheduled_ms, const struct id *execution);
 /* `why`: a text for people, at most RUN_ERROR_MAX bytes. */
 must_use enum status note_quarantined(struct apply *a, const struct job_spec *spec, const char *why);
 must_use enum status note_missed(struct apply *a, const struct job_spec *spec, const struct decided_range *range);
-/* The events that a TRIGGER answers. *ret false: one is gone. */
-must_use enum status take_events(struct apply *a, const struct trigger_cause *cause, const char *notifier,
-                                 struct open_run *run, bool *ret);
+/* Whether all events that a TRIGGER answers are still there. */
+must_use enum status events_are_there(struct apply *a, const struct trigger_cause *cause, bool *ret);
+
+/* --- apply_message.c --- */
+
+/* Takes the events of a TRIGGER into the context of a notification. */
+must_use enum status take_message(struct apply *a, const struct trigger_cause *cause, const struct job_spec *notifier,
+                                  struct run_extras *extras);
 
 /* --- apply_strikes.c --- */
 
@@ -289,6 +322,8 @@ must_use enum status audit_expire(struct apply *a, int64_t before_ms, uint32_t m
 /* --- apply_backfill.c --- */
 
 must_use enum status end_backfill_run(struct apply *a, const struct open_run *run, const struct run_end *end);
+/* A round keeps the place of its first run until its last step has ended. */
+must_use enum status hold_backfill(struct apply *a, uint64_t serial, const struct id *id, bool holds);
 must_use enum status forget_backfills(struct apply *a, uint64_t serial);
 
 /* --- one function for each command --- */
@@ -303,6 +338,8 @@ must_use enum status apply_ping_key(struct apply *a);
 must_use enum status apply_ping_extend(struct apply *a);
 must_use enum status apply_strike(struct apply *a);
 must_use enum status apply_release(struct apply *a);
+must_use enum status apply_owe(struct apply *a);
+must_use enum status apply_hold(struct apply *a);
 
 must_use enum status apply_job_put(struct apply *a);
 must_use enum status apply_job_delete(struct apply *a);

@@ -2,7 +2,7 @@
  * carries out the slots that were due under the old version (`due`), so that an edit loses none. */
 #include <string.h>
 
-#include "state/apply_internal.h"
+#include "state/rounds_internal.h"
 #include "state/members.h"
 
 /* --- the current job --- */
@@ -161,6 +161,17 @@ static enum status run_due(struct apply *a, const struct decision *due, struct d
     return due ? run_decision(a, slots, &job->spec, &job->marks, slots->nodes, slots->node_count) : STATUS_OK;
 }
 
+/* A person disables the job. Slots that were due before still start, unless they have to wait for other runs. */
+static enum status run_due_and_stop(struct apply *a, const struct decision *due, struct decision_reader *slots, struct job *job)
+{
+    if (!a->is_level_3 || !job->spec.enabled)
+        return run_due(a, due, slots, job);
+    enum status status = skip_waiting_runs(a, job->row.serial, &job->marks, REASON_DISABLED, false);
+    if (!status)
+        status = run_due(a, due, slots, job);
+    return status || !due ? status : skip_waiting_runs(a, job->row.serial, &job->marks, REASON_DISABLED, true);
+}
+
 /* --- marks --- */
 
 /* True only for marks of a wrong clock. The numbers may have any value, so the difference is computed unsigned. */
@@ -189,13 +200,13 @@ static void sign_row(const struct apply *a, struct job_row *row)
         return;
     row->updated_by = (struct bytes){principal, principal[0] != '\0' ? strlen(principal) + 1 : 0};
     row->disabled_reason = row->enabled ? DISABLED_NONE : DISABLED_USER;
-    row->disabled_ms = 0;
+    row->disabled_ms = a->is_level_3 && !row->enabled ? a->wall_ms : 0;
 }
 
-/* An edit that leaves the job disabled leaves it in quarantine, too. */
-static void keep_quarantine(const struct job_row *before, struct job_row *row)
+/* An edit that leaves the job disabled keeps the reason; at level 2 only a quarantine. */
+static void keep_disabled(const struct apply *a, const struct job_row *before, struct job_row *row)
 {
-    if (row->enabled || before->disabled_reason != DISABLED_QUARANTINED)
+    if (row->enabled || before->enabled || (!a->is_level_3 && before->disabled_reason != DISABLED_QUARANTINED))
         return;
     row->disabled_reason = before->disabled_reason;
     row->disabled_ms = before->disabled_ms;
@@ -205,7 +216,7 @@ static enum status settle_strikes(struct apply *a, struct job *job, const struct
 {
     if (!a->is_tagged || !after->enabled || job->spec.enabled)
         return STATUS_OK;
-    job->marks.flags &= (uint16_t)~MARKS_IS_QUARANTINED;
+    job->marks.flags &= (uint16_t)~(MARKS_IS_QUARANTINED | MARKS_DISABLED_ITSELF);
     return forget_strikes(a, after->serial);
 }
 
@@ -325,6 +336,8 @@ static enum status rename_job(struct apply *a, const struct job *job, const char
     if (strcmp(job->spec.name, name) == 0)
         return STATUS_OK;
     enum status status = delete_name(a, job->spec.name);
+    if (!status && a->is_level_3)
+        status = pauses_follow_name(a, job->spec.name, name);
     return status ? status : put_name(a, name, &job->spec.id);
 }
 
@@ -382,7 +395,7 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
 {
     /* Slots while the job was disabled are not missed, whatever the proposer says. */
     bool resets_mark = put->resets_mark || (put->spec.enabled && !job->spec.enabled);
-    enum status status = run_due(a, put->due, due, job);
+    enum status status = put->spec.enabled ? run_due(a, put->due, due, job) : run_due_and_stop(a, put->due, due, job);
     if (!status)
         status = keep_version(a, job);
     if (status)
@@ -401,7 +414,7 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
                           .document = put->document};
     a->result->version = row.version;
     sign_row(a, &row);
-    keep_quarantine(&job->row, &row);
+    keep_disabled(a, &job->row, &row);
     follow_tags(a, put, &job->marks);
     status = settle_strikes(a, job, &put->spec);
     if (!status)
@@ -564,7 +577,7 @@ static enum status switch_job(struct apply *a, const struct job_enable *command,
 {
     struct job_spec spec;
     struct job_row row;
-    enum status status = command->enabled ? STATUS_OK : run_due(a, command->due, due, job);
+    enum status status = command->enabled ? STATUS_OK : run_due_and_stop(a, command->due, due, job);
     if (!status)
         status = keep_version(a, job);
     if (!status)

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/map.h"
-#include "state/apply_internal.h"
+#include "state/rounds_internal.h"
 #include "state/members.h"
 
 static struct bytes key_of(const struct link_key *key)
@@ -11,14 +11,10 @@ static struct bytes key_of(const struct link_key *key)
     return (struct bytes){key->bytes, key->size};
 }
 
-static enum status put_link(struct apply *a, const struct link_key *key, const struct link_row *link)
+enum status put_link(struct apply *a, const struct link_key *key, const struct link_row *link)
 {
-    struct buffer *row = &a->state->row;
-    buffer_clear(row);
-    link_row_encode(link, row);
-    if (row->failed)
-        return apply_buffer_failed(a, row, "a row of links");
-    return apply_put(a, STATE_LINKS, key_of(key), buffer_bytes(row));
+    link_row_encode(link, apply_new_row(a));
+    return apply_put_row(a, STATE_LINKS, key_of(key));
 }
 
 static enum status get_link(struct apply *a, const struct link_key *key, struct link_row *ret)
@@ -30,8 +26,14 @@ static enum status get_link(struct apply *a, const struct link_key *key, struct 
     return status;
 }
 
-/* The first link of this kind from `from` whose other end is after `after`. NOT_FOUND: there is none. */
-static enum status next_link(struct apply *a, enum link_kind kind, uint64_t from, uint64_t after, uint64_t *ret)
+enum status need_parent_link(struct apply *a, uint64_t serial, uint64_t parent, struct link_row *ret)
+{
+    struct link_key key = link_between(LINK_PARENT, serial, parent);
+    enum status status = get_link(a, &key, ret);
+    return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_LINKS, key_of(&key)) : status;
+}
+
+enum status next_link(struct apply *a, enum link_kind kind, uint64_t from, uint64_t after, uint64_t *ret)
 {
     struct store_cursor cursor;
     struct link_key at = link_between(kind, from, after + 1);
@@ -215,11 +217,37 @@ enum status remove_links(struct apply *a, enum link_kind kind, uint64_t serial, 
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* Whether the job has the links that the command lists, and no others. */
+static enum status has_these_links(struct apply *a, uint64_t serial, bool *ret)
+{
+    struct bytes items = depends_of(a);
+    uint64_t parent = 0, counted = 0;
+    enum status status = STATUS_OK;
+    *ret = true;
+    for (size_t at = 0; !status && *ret && at + DEPENDS_ITEM_SIZE <= items.size; at += DEPENDS_ITEM_SIZE) {
+        const uint8_t *item = (const uint8_t *)items.data + at;
+        struct link_row link;
+        status = serial_of(a, item, &parent);
+        struct link_key key = link_between(LINK_PARENT, serial, parent);
+        if (!status)
+            status = get_link(a, &key, &link);
+        if (!status)
+            status = next_link(a, LINK_PARENT, serial, counted, &counted);
+        *ret = !status && link.on == item[ID_SIZE];
+    }
+    if (!status && *ret)
+        *ret = (status = next_link(a, LINK_PARENT, serial, counted, &counted)) == STATUS_NOT_FOUND;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 enum status set_depends(struct apply *a, uint64_t serial)
 {
     struct bytes items = depends_of(a);
-    bool ignored;
-    enum status status = remove_links(a, LINK_PARENT, serial, &ignored);
+    bool is_same = false, ignored;
+    enum status status = a->is_level_3 ? has_these_links(a, serial, &is_same) : STATUS_OK;
+    if (status || is_same)
+        return status; /* a join keeps what it has collected */
+    status = remove_links(a, LINK_PARENT, serial, &ignored);
     for (size_t at = 0; !status && at + DEPENDS_ITEM_SIZE <= items.size; at += DEPENDS_ITEM_SIZE) {
         const uint8_t *item = (const uint8_t *)items.data + at;
         struct link_row link = {.on = item[ID_SIZE]}, empty = {.on = item[ID_SIZE]};
@@ -253,12 +281,11 @@ enum status forget_collected(struct apply *a, uint64_t serial)
     enum status status = load_tally(a, serial, &tally);
     if (status)
         return status;
-    tally.round++;
-    tally.collected = 0;
+    tally_empty_collection(&tally);
     return save_tally(a, serial, &tally);
 }
 
-/* --- FOLLOW: a job ended; what depends on it may be complete --- */
+/* --- FOLLOW. Ends that level 2 has recorded are followed here, those of rounds in apply_joins.c --- */
 
 static bool matches(int64_t on, int64_t status)
 {
@@ -298,8 +325,7 @@ static enum status ask_for_start(struct apply *a, const struct job_spec *spec, s
     if (!status)
         status = parents.failed ? apply_buffer_failed(a, &parents, "a list of runs") : add_event(a, &start);
     buffer_deinit(&parents);
-    tally->round++;
-    tally->collected = 0;
+    tally_empty_collection(tally);
     return status;
 }
 
@@ -335,18 +361,30 @@ static enum status drop_event(struct apply *a, const struct event_key *key, cons
     struct job_marks marks;
     uint64_t serial = (uint64_t)event->serial;
     enum status status = STATUS_OK;
-    if (event->kind == EVENT_FAILED && !event->is_repeat && event->told.size == 0) {
+    if (!a->is_level_3 && event->kind == EVENT_FAILED && !event->is_repeat && event->told.size == 0) {
         status = load_marks(a, serial, &marks);
         if (!status && marks.failures > 0 && (marks.flags & MARKS_IS_UNTOLD) == 0) {
             marks.flags |= MARKS_IS_UNTOLD;
             status = save_marks(a, serial, &marks);
         }
     }
+    if (event->kind == EVENT_START && !id_is_zero(&event->round))
+        status = round_pass_over(a, event, REASON_DISABLED);
     return status && status != STATUS_NOT_FOUND ? status : remove_event(a, key);
 }
 
+static struct source_times times_at(const struct apply *a, uint32_t index)
+{
+    enum { SIZE = 16 };
+    const struct bytes *packed = &a->own.values[COMMAND_FIELD_TIMES - COMMAND_FIELD_OWN];
+    if (packed->size / SIZE <= index)
+        return (struct source_times){.next_ms = 0};
+    const uint8_t *at = (const uint8_t *)packed->data + (size_t)index * SIZE;
+    return (struct source_times){(int64_t)(load_le64(at) & INT64_MAX), (int64_t)(load_le64(at + 8) & INT64_MAX)};
+}
+
 /* `budget`: links that the entry may still look at. */
-static enum status follow_one(struct apply *a, const struct event_key *key, uint32_t *budget)
+static enum status follow_one(struct apply *a, const struct event_key *key, uint32_t index, uint32_t *budget)
 {
     struct event_row event;
     enum status status = load_event(a, key, &event);
@@ -354,10 +392,14 @@ static enum status follow_one(struct apply *a, const struct event_key *key, uint
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;
     }
-    if (!status && event.kind != EVENT_DEPENDENTS)
+    if (status)
+        return status;
+    if (event.kind != EVENT_DEPENDENTS)
         return drop_event(a, key, &event);
-    if (!status && *budget == 0)
+    if (*budget == 0)
         return STATUS_OK; /* the leader sends it again */
+    if (!id_is_zero(&event.round))
+        return follow_step(a, key, &event, times_at(a, index), budget);
     uint64_t dependent = (uint64_t)event.cursor;
     for (; !status && *budget > 0; --*budget) {
         status = next_link(a, LINK_CHILD, (uint64_t)event.serial, dependent, &dependent);
@@ -376,7 +418,7 @@ enum status apply_follow(struct apply *a)
     a->item_count = take_u32(&a->body);
     for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
         struct event_key key = take_event_key(&a->body);
-        enum status status = a->body.failed ? STATUS_OK : follow_one(a, &key, &budget);
+        enum status status = a->body.failed ? STATUS_OK : follow_one(a, &key, i, &budget);
         if (status)
             return status;
     }

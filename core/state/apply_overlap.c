@@ -26,7 +26,7 @@ static void look_in_front(struct run_in_front *front, const struct open_run *run
                                    .is_there = true,
                                    .created_ms = run->created_ms,
                                    .started_ms = run->started_ms,
-                                   .is_backfill = run->trigger == TRIGGER_BACKFILL,
+                                   .is_backfill = run->trigger == TRIGGER_BACKFILL || run_keeps_turn(run),
                                    .has_waited = run->phase == PHASE_ASSIGNED && run->reason == REASON_WAITING,
                                    .held_by = held_by(run)};
 }
@@ -47,7 +47,7 @@ static enum status count_lane(struct apply *a, uint64_t serial, struct lane *lan
         lane->active++;
         lane->waiting += run.phase == PHASE_WAITING;
         look_in_front(&lane->front, &run);
-        if (run.phase == PHASE_WAITING && strcmp(run.node, lane->node) == 0)
+        if (run.phase == PHASE_WAITING && strcmp(run.node, lane->node) == 0 && !run_keeps_turn(&run))
             lane->waiting_run = *execution;
     }
     return status;
@@ -130,15 +130,15 @@ static enum status find_front(struct apply *a, uint64_t serial, const struct lan
 
 /* --- the policy --- */
 
-enum verdict { VERDICT_START, VERDICT_WAIT, VERDICT_SKIP };
+enum admit { ADMIT_START, ADMIT_WAIT, ADMIT_SKIP };
 struct admission {
-    enum verdict verdict;
-    enum reason reason; /* for VERDICT_SKIP */
+    enum admit verdict;
+    enum reason reason; /* for ADMIT_SKIP */
 };
 
 static struct admission skip(enum reason reason)
 {
-    return (struct admission){VERDICT_SKIP, reason};
+    return (struct admission){ADMIT_SKIP, reason};
 }
 
 static uint32_t concurrent_max(const struct job_spec *spec)
@@ -157,7 +157,7 @@ static bool lane_matters(const struct job_spec *spec, const struct job_marks *ma
 static struct admission admit(const struct job_spec *spec, const struct job_marks *marks, const struct lane *lane,
                               enum reason skipped_as)
 {
-    static const struct admission start = {VERDICT_START, REASON_NONE}, wait = {VERDICT_WAIT, REASON_NONE};
+    static const struct admission start = {ADMIT_START, REASON_NONE}, wait = {ADMIT_WAIT, REASON_NONE};
     if (spec->rules.ping_every_ms > 0) /* one ping ends the silence, so one run waits for it */
         return marks->active == 0 ? start : skip(REASON_OVERLAP);
     /* Each slot of a job that runs elsewhere waits for its own ping, also while others do. */
@@ -206,7 +206,7 @@ static enum status supersede(struct apply *a, struct job_marks *marks, struct la
 static enum status begin_waiting(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                  struct lane *lane, struct open_run *run)
 {
-    if (spec->concurrency == CONCURRENCY_REPLACE) {
+    if (spec->concurrency == CONCURRENCY_REPLACE && !run_keeps_turn(run)) {
         enum status status = supersede(a, marks, lane);
         if (status)
             return status;
@@ -237,9 +237,10 @@ static enum status begin_started(struct apply *a, struct open_run *run, const st
 }
 
 static enum status begin_skipped(struct apply *a, struct job_marks *marks, const struct open_run *run,
-                                 enum reason reason)
+                                 enum reason reason, const char *error)
 {
     struct run_end end = plain_end(a, RUN_SKIPPED, reason);
+    end.error = error;
     marks->newest = run->execution;
     return finish_run(a, run, false, marks, &end);
 }
@@ -251,11 +252,14 @@ static enum status judge_turn(struct apply *a, const struct job_spec *spec, cons
 {
     const struct run_in_front *front;
     *ret = run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL ? REASON_NONE : REASON_OVERLAP;
-    if (!a->is_tagged || run->trigger != TRIGGER_SCHEDULE || spec->concurrency != CONCURRENCY_FORBID ||
+    bool is_step = a->is_level_3 && run->trigger == TRIGGER_DEPENDENCY;
+    if (!a->is_tagged || (run->trigger != TRIGGER_SCHEDULE && !is_step) || spec->concurrency != CONCURRENCY_FORBID ||
         lane->active == 0)
         return STATUS_OK;
     enum status status = find_front(a, run->serial, lane, &front);
-    if (!status)
+    if (!status && is_step)
+        *ret = front->is_there && !front->is_backfill ? REASON_OVERLAP : REASON_NONE;
+    else if (!status)
         *ret = skipped_for(a, run, front);
     return status;
 }
@@ -276,10 +280,10 @@ static void describe_run(const struct apply *a, const struct job_spec *spec, con
 }
 
 enum status skip_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
-                     enum reason reason)
+                     enum reason reason, const char *error)
 {
     describe_run(a, spec, marks, run);
-    return begin_skipped(a, marks, run, reason);
+    return begin_skipped(a, marks, run, reason, error);
 }
 
 /* Nothing stands in its way. */
@@ -301,7 +305,7 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     struct lane whole = whole_job(marks), *lane = &whole;
     enum status status = STATUS_OK;
     describe_run(a, spec, marks, run);
-    struct admission admission = {VERDICT_START, REASON_NONE};
+    struct admission admission = {ADMIT_START, REASON_NONE};
     enum reason skipped_as = REASON_OVERLAP;
     if (!force && run->pinned && run->node[0] != '\0' && lane_matters(spec, marks))
         status = pinned_lane(a, spec->serial, run->node, &lane);
@@ -311,11 +315,13 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
         return status;
     if (!force)
         admission = admit(spec, marks, lane, skipped_as);
-    if (admission.verdict == VERDICT_SKIP)
-        return begin_skipped(a, marks, run, admission.reason);
+    if (admission.verdict == ADMIT_SKIP && run_keeps_turn(run) && lane->waiting < JOB_WAITING_MAX)
+        admission.verdict = ADMIT_WAIT;
+    if (admission.verdict == ADMIT_SKIP)
+        return begin_skipped(a, marks, run, admission.reason, NULL);
     marks->active++;
     marks->newest = run->execution;
     lane->active++;
-    return admission.verdict == VERDICT_WAIT ? begin_waiting(a, spec, marks, lane, run)
+    return admission.verdict == ADMIT_WAIT ? begin_waiting(a, spec, marks, lane, run)
                                              : begin_at_once(a, spec, run, node);
 }

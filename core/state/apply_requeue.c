@@ -74,7 +74,7 @@ enum status requeue_runs(struct apply *a, const struct job_spec *spec, struct jo
         struct id execution = a->state->open_runs[newest_first ? count - 1 - i : i].execution;
         struct open_run run;
         status = need_open(a, &execution, &run);
-        if (!status && run.phase == PHASE_WAITING)
+        if (!status && run.phase == PHASE_WAITING && !run_keeps_turn(&run))
             status = requeue_one(a, &q, &run);
     }
     return status;

@@ -19,14 +19,6 @@ static enum status load(struct apply *a, const struct resource_key *key, struct 
     return status;
 }
 
-static enum status publish(struct apply *a, const struct resource_key *key, struct bytes row)
-{
-    struct state_change *change = state_changes_add(a->changes, CHANGE_RESOURCE, 0);
-    if (change != NULL && state_changes_keyed_row(a->changes, change, key_of(key), row))
-        return STATUS_OK;
-    return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
-}
-
 static uint32_t limit_of(enum resource_kind kind)
 {
     static const uint32_t limits[RESOURCE_KIND_COUNT] = {
@@ -102,7 +94,7 @@ enum status apply_resource_put(struct apply *a)
     if (a->state->row.failed)
         return apply_buffer_failed(a, &a->state->row, "a row of resources");
     a->result->version = (uint32_t)row.version;
-    status = publish(a, &key, buffer_bytes(&a->state->row));
+    status = apply_publish(a, CHANGE_RESOURCE, key_of(&key), buffer_bytes(&a->state->row));
     return status ? status : apply_put(a, STATE_RESOURCES, key_of(&key), buffer_bytes(&a->state->row));
 }
 
@@ -128,6 +120,6 @@ enum status apply_resource_delete(struct apply *a)
         return status;
     if (is_used)
         return apply_refuse(a, STATUS_CONFLICT);
-    status = publish(a, &key, (struct bytes){NULL, 0});
+    status = apply_publish(a, CHANGE_RESOURCE, key_of(&key), (struct bytes){NULL, 0});
     return status ? status : apply_delete(a, STATE_RESOURCES, key_of(&key));
 }

@@ -1,39 +1,7 @@
 /* RESTORE: ends everything that was running in the old cluster, so that the new one does not continue it. */
 #include <string.h>
 
-#include "state/apply_internal.h"
-
-/* Lists the keys of a table before its rows change. */
-static enum status list_keys(struct apply *a, enum state_table table, struct buffer *out)
-{
-    struct store_cursor cursor;
-    struct bytes key, row;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[table], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table %s", state_table_name(table));
-    for (int32_t op = CHRONOS_CURSOR_FIRST; !status; op = CHRONOS_CURSOR_NEXT) {
-        status = store_cursor_move(&cursor, op, (struct bytes){NULL, 0}, &key, &row, a->err);
-        if (!status)
-            put_blob(out, key.data, key.size);
-    }
-    store_cursor_close(&cursor);
-    if (status == STATUS_NOT_FOUND)
-        status = out->failed ? apply_buffer_failed(a, out, "a list of keys") : STATUS_OK;
-    return status;
-}
-
-static enum status each_key(struct apply *a, enum state_table table,
-                            enum status (*step)(struct apply *a, struct bytes key))
-{
-    struct buffer keys;
-    buffer_init(&keys, UINT32_MAX);
-    enum status status = list_keys(a, table, &keys);
-    struct reader r = reader_of(keys.data, keys.size);
-    while (!status && r.at < r.end)
-        status = step(a, take_blob(&r));
-    buffer_deinit(&keys);
-    return status;
-}
+#include "state/rounds_internal.h"
 
 static enum status end_run(struct apply *a, struct bytes key)
 {
@@ -44,7 +12,9 @@ static enum status end_run(struct apply *a, struct bytes key)
         return error_set(a->err, STATUS_CORRUPT, "a key of open has %zu bytes instead of %zu", key.size,
                          sizeof execution.bytes);
     memcpy(execution.bytes, key.data, key.size);
-    enum status status = need_open(a, &execution, &run);
+    enum status status = load_open(a, &execution, &run);
+    if (status == STATUS_NOT_FOUND)
+        return STATUS_OK; /* the failure of an earlier run has disabled its job */
     if (!status)
         status = need_marks(a, run.serial, &marks);
     if (status)
@@ -82,17 +52,26 @@ static enum status note_origin(struct apply *a, const struct restore *restore)
                      (struct bytes){row, sizeof row});
 }
 
+/* The steps of a round end one by one, so their events stay. Messages are owed again. */
+static enum status forget_event(struct apply *a, struct bytes bytes)
+{
+    struct event_key key = {{0}};
+    struct event_row event;
+    memcpy(key.bytes, bytes.data, bytes.size < sizeof key.bytes ? bytes.size : sizeof key.bytes);
+    enum status status = load_event(a, &key, &event);
+    return status || !id_is_zero(&event.round) ? status : apply_delete(a, STATE_EVENTS, bytes);
+}
+
 /* What belonged to runs that have just ended. */
 static enum status forget_open_work(struct apply *a)
 {
-    static const enum state_table tables[] = {STATE_HOLDERS, STATE_EVENTS, STATE_BACKFILLS};
     const struct bytes all = {NULL, 0};
-    for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
-        uint64_t count = 0;
-        if (store_delete_range(&a->txn, a->state->tables[tables[i]], all, all, UINT64_MAX, &count, a->err))
-            return error_wrap(a->err, "table %s", state_table_name(tables[i]));
-    }
-    return STATUS_OK;
+    enum status status = apply_delete_range(a, STATE_HOLDERS, all, all);
+    if (!status)
+        status = apply_delete_range(a, STATE_BACKFILLS, all, all);
+    if (!status)
+        status = apply_each_key(a, STATE_EVENTS, forget_event);
+    return status ? status : rounds_restore(a);
 }
 
 enum status apply_restore(struct apply *a)
@@ -100,13 +79,13 @@ enum status apply_restore(struct apply *a)
     struct restore restore = take_restore(&a->body);
     if (!reader_done(&a->body))
         return apply_malformed(a);
-    enum status status = each_key(a, STATE_OPEN, end_run);
+    enum status status = apply_each_key(a, STATE_OPEN, end_run);
     if (!status && !restore.keep_marks)
-        status = each_key(a, STATE_MARKS, set_mark);
+        status = apply_each_key(a, STATE_MARKS, set_mark);
     if (!status && !restore.keep_marks)
         status = forget_clock(a);
     if (!status)
-        status = each_key(a, STATE_NODES, forget_node);
+        status = apply_each_key(a, STATE_NODES, forget_node);
     if (!status)
         status = forget_open_work(a);
     if (!status)

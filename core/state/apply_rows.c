@@ -48,6 +48,65 @@ enum status apply_delete(struct apply *a, enum state_table table, struct bytes k
     return status ? state_wrap_row(a->err, table, key) : STATUS_OK;
 }
 
+struct buffer *apply_new_row(struct apply *a)
+{
+    buffer_clear(&a->state->row);
+    return &a->state->row;
+}
+
+enum status apply_put_row(struct apply *a, enum state_table table, struct bytes key)
+{
+    const struct buffer *row = &a->state->row;
+    return row->failed ? apply_buffer_failed(a, row, state_table_name(table)) : apply_put(a, table, key, buffer_bytes(row));
+}
+
+enum status apply_publish(struct apply *a, enum state_change_kind kind, struct bytes key, struct bytes row)
+{
+    struct state_change *change = state_changes_add(a->changes, kind, 0);
+    if (change != NULL && state_changes_keyed_row(a->changes, change, key, row))
+        return STATUS_OK;
+    return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
+}
+
+enum status apply_delete_range(struct apply *a, enum state_table table, struct bytes from, struct bytes to)
+{
+    uint64_t count = 0;
+    enum status status = store_delete_range(&a->txn, a->state->tables[table], from, to, UINT64_MAX, &count, a->err);
+    return status ? state_wrap_row(a->err, table, from) : STATUS_OK;
+}
+
+/* Lists the keys of a table before its rows change. */
+static enum status list_keys(struct apply *a, enum state_table table, struct buffer *out)
+{
+    struct store_cursor cursor;
+    struct bytes key, row;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[table], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table %s", state_table_name(table));
+    for (int32_t op = CHRONOS_CURSOR_FIRST; !status; op = CHRONOS_CURSOR_NEXT) {
+        status = store_cursor_move(&cursor, op, (struct bytes){NULL, 0}, &key, &row, a->err);
+        if (!status)
+            put_blob(out, key.data, key.size);
+    }
+    store_cursor_close(&cursor);
+    if (status == STATUS_NOT_FOUND)
+        status = out->failed ? apply_buffer_failed(a, out, "a list of keys") : STATUS_OK;
+    return status;
+}
+
+enum status apply_each_key(struct apply *a, enum state_table table,
+                            enum status (*step)(struct apply *a, struct bytes key))
+{
+    struct buffer keys;
+    buffer_init(&keys, UINT32_MAX);
+    enum status status = list_keys(a, table, &keys);
+    struct reader r = reader_of(keys.data, keys.size);
+    while (!status && r.at < r.end)
+        status = step(a, take_blob(&r));
+    buffer_deinit(&keys);
+    return status;
+}
+
 /* --- load --- */
 
 enum status apply_keep(struct apply *a, struct buffer *buffer, struct bytes row)
@@ -82,6 +141,16 @@ enum status peek_spec(struct apply *a, uint64_t serial, struct job_spec *ret)
     return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_SCHED, KEY_BYTES(key)) : status;
 }
 
+enum status glance_spec(struct apply *a, uint64_t serial, struct job_spec *ret)
+{
+    struct serial_key key = serial_key(serial);
+    struct bytes row;
+    enum status status = apply_get(a, STATE_SCHED, KEY_BYTES(key), &row);
+    if (!status && job_spec_decode(serial, row, ret, a->err))
+        return state_wrap_row(a->err, STATE_SCHED, KEY_BYTES(key));
+    return status;
+}
+
 enum status load_marks(struct apply *a, uint64_t serial, struct job_marks *ret)
 {
     struct serial_key key = serial_key(serial);
@@ -114,7 +183,7 @@ enum status peek_open(struct apply *a, const struct id *execution, struct open_r
     if (!status && open_run_decode(execution, row, ret, a->err))
         status = state_wrap_row(a->err, STATE_OPEN, KEY_BYTES(*execution));
     ret->overrides = ret->extras.parents = ret->extras.context = ret->extras.reported = ret->extras.link =
-        ret->extras.reported_tail = (struct bytes){NULL, 0};
+        ret->extras.reported_tail = ret->extras.alerts = (struct bytes){NULL, 0};
     return status;
 }
 
@@ -184,13 +253,8 @@ enum status publish_new_job(struct apply *a, const struct job_spec *spec, const 
 static enum status forget_job(struct apply *a, uint64_t serial)
 {
     struct serial_key key = serial_key(serial), end = serial_key(serial + 1);
-    uint64_t count = 0;
     enum status status = apply_delete(a, STATE_MARKS, KEY_BYTES(key));
-    if (status)
-        return status;
-    status = store_delete_range(&a->txn, a->state->tables[STATE_VERSIONS], KEY_BYTES(key), KEY_BYTES(end), UINT64_MAX,
-                                &count, a->err);
-    return status ? state_wrap_row(a->err, STATE_VERSIONS, KEY_BYTES(key)) : STATUS_OK;
+    return status ? status : apply_delete_range(a, STATE_VERSIONS, KEY_BYTES(key), KEY_BYTES(end));
 }
 
 enum status save_marks(struct apply *a, uint64_t serial, const struct job_marks *marks)

@@ -2,7 +2,7 @@
  * rules pass through here without reading a row. */
 #include <string.h>
 
-#include "state/apply_internal.h"
+#include "state/rounds_internal.h"
 #include "state/members.h"
 
 /* --- tallies --- */
@@ -85,7 +85,7 @@ enum status has_had_all_runs(struct apply *a, const struct job_spec *spec, bool 
 
 /* --- a job that disables itself --- */
 
-enum status disable_job(struct apply *a, struct job_spec *spec, const struct job_marks *marks,
+enum status disable_job(struct apply *a, struct job_spec *spec, struct job_marks *marks,
                         enum disabled_reason reason)
 {
     struct bytes bytes;
@@ -107,6 +107,10 @@ enum status disable_job(struct apply *a, struct job_spec *spec, const struct job
     status = apply_put(a, STATE_JOBS, KEY_BYTES(spec->id), buffer_bytes(&a->state->row));
     if (!status)
         status = save_spec(a, spec);
+    if (!status && a->is_level_3) {
+        marks->flags |= MARKS_DISABLED_ITSELF;
+        status = store_marks(a, spec->serial, marks);
+    }
     if (!status)
         status = note_last(a, spec, marks, reason);
     return status ? status : publish_job(a, spec, marks);
@@ -114,12 +118,16 @@ enum status disable_job(struct apply *a, struct job_spec *spec, const struct job
 
 /* --- the end of a run --- */
 
-static bool is_failure(enum run_status status)
+/* Triggers, replays and backfills go on when a person disables the job. */
+static bool is_skipped_for(const struct open_run *run, enum reason reason)
 {
-    return status == RUN_FAILED || status == RUN_TIMEOUT || status == RUN_LOST;
+    if (run->attempt > 0 || run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING)
+        return false;
+    bool is_due = run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_DEPENDENCY;
+    return reason != REASON_DISABLED || (is_due && !run_is_old(run));
 }
 
-static enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks *marks)
+enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks *marks, enum reason reason, bool only_queued)
 {
     uint32_t count = 0;
     enum status status = list_open_runs(a, serial, &count);
@@ -127,57 +135,51 @@ static enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct jo
         struct id execution = a->state->open_runs[i].execution;
         struct open_run run;
         status = need_open(a, &execution, &run);
-        if (status || run.attempt > 0 || run.phase == PHASE_ASSIGNED || run.phase == PHASE_RUNNING)
+        if (status || !is_skipped_for(&run, reason) || (only_queued && run.phase != PHASE_WAITING))
             continue;
-        struct run_end end = plain_end(a, RUN_SKIPPED, REASON_FAILURES);
+        struct run_end end = plain_end(a, RUN_SKIPPED, reason);
         status = finish_run(a, &run, true, marks, &end);
     }
     return status;
 }
 
-/* disable_on_failure, and the time since which max_silence counts. */
-static enum status count_result(struct apply *a, const struct open_run *run, struct job_marks *marks,
-                                enum run_status ended)
+enum status count_result(struct apply *a, uint64_t serial, struct job_marks *marks, enum run_status ended,
+                         int64_t scheduled_ms, const struct id *execution)
 {
+    if ((marks->flags & MARKS_HAS_RULES) == 0)
+        return STATUS_OK;
     struct job_spec spec;
     struct job_tally tally;
-    enum status status = peek_spec(a, run->serial, &spec);
+    enum status status = peek_spec(a, serial, &spec);
     bool counts = !status && (spec.rules.disable_on_failure > 0 || spec.rules.max_silence_ms > 0);
-    if (status || !counts || (ended != RUN_SUCCESS && !is_failure(ended)))
+    if (status || !counts || (ended != RUN_SUCCESS && !run_status_is_failure(ended)))
         return status;
-    status = load_tally(a, run->serial, &tally);
+    status = load_tally(a, serial, &tally);
     if (status)
         return status;
     tally.failures = ended == RUN_SUCCESS ? 0 : tally.failures + 1;
     if (ended == RUN_SUCCESS) {
+        status = tally.is_silent ? health_set_silent(a, serial, 0) : STATUS_OK;
         tally.since_ms = a->now_ms;
         tally.is_silent = 0;
     }
-    status = save_tally(a, run->serial, &tally);
+    if (!status)
+        status = save_tally(a, serial, &tally);
     bool is_over = spec.enabled && spec.rules.disable_on_failure > 0 && tally.failures >= spec.rules.disable_on_failure;
     if (status || !is_over)
         return status;
     status = disable_job(a, &spec, marks, DISABLED_FAILURES);
     if (!status)
-        status = note_disabled(a, &spec, run, ended, tally.failures);
-    return status ? status : skip_waiting_runs(a, run->serial, marks);
-}
-
-/* A failure outweighs a cancelled run, that a success, and that a skipped run. */
-static enum run_status combined(enum run_status a, enum run_status b)
-{
-    if (is_failure(a) || is_failure(b))
-        return is_failure(a) ? a : b;
-    if (a == RUN_CANCELLED || b == RUN_CANCELLED)
-        return RUN_CANCELLED;
-    return a == RUN_SUCCESS || b == RUN_SUCCESS ? RUN_SUCCESS : RUN_SKIPPED;
+        status = note_disabled(a, &spec, ended, tally.failures, scheduled_ms, execution);
+    return status ? status : skip_waiting_runs(a, serial, marks, REASON_FAILURES, false);
 }
 
 /* `placement: all`: the slot's runs end together, with the last of them. Another one that is open keeps the status so
- * far, and *ret is SKIPPED. One command has created them, so their ids follow each other. */
-static enum status end_of_slot(struct apply *a, const struct open_run *run, enum run_status *ret)
+ * far. One command has created them, so their ids follow each other. */
+enum status end_of_slot(struct apply *a, const struct open_run *run, enum run_status *ret, bool *ret_is_last)
 {
-    *ret = combined((enum run_status)run->extras.siblings, *ret);
+    *ret_is_last = true;
+    *ret = run_status_combine((enum run_status)run->extras.siblings, *ret);
     for (int newer = 0; newer < 2; newer++) {
         struct id execution;
         struct open_run other;
@@ -190,8 +192,8 @@ static enum status end_of_slot(struct apply *a, const struct open_run *run, enum
             return status;
         if (!other.pinned || other.scheduled_ms != run->scheduled_ms || other.trigger != run->trigger)
             continue;
-        other.extras.siblings = combined((enum run_status)other.extras.siblings, *ret);
-        *ret = RUN_SKIPPED;
+        other.extras.siblings = run_status_combine((enum run_status)other.extras.siblings, *ret);
+        *ret_is_last = false;
         return save_open(a, &other);
     }
     return STATUS_OK;
@@ -200,8 +202,9 @@ static enum status end_of_slot(struct apply *a, const struct open_run *run, enum
 /* Dependents start after the end of a run, unless it was skipped or cancelled. */
 static enum status tell_dependents(struct apply *a, const struct open_run *run, enum run_status ended)
 {
-    enum status status = run->pinned ? end_of_slot(a, run, &ended) : STATUS_OK;
-    if (status || (ended != RUN_SUCCESS && !is_failure(ended)))
+    bool is_last = true;
+    enum status status = run->pinned ? end_of_slot(a, run, &ended, &is_last) : STATUS_OK;
+    if (status || !is_last || (ended != RUN_SUCCESS && !run_status_is_failure(ended)))
         return status;
     struct event_row event = {.kind = EVENT_DEPENDENTS,
                               .serial = (int64_t)run->serial,
@@ -212,23 +215,24 @@ static enum status tell_dependents(struct apply *a, const struct open_run *run, 
     return add_event(a, &event);
 }
 
-enum status settle_end(struct apply *a, const struct open_run *run, struct job_marks *marks, const struct run_end *end)
+enum status release_holdings(struct apply *a, const struct open_run *run, const struct run_end *end)
 {
     enum status status = STATUS_OK;
-    if (!a->is_tagged)
-        return STATUS_OK;
     if (run->extras.locks.size > 0) {
         struct open_run ended = *run;
         status = free_locks(a, &ended);
     }
-    if (!status && run->extras.backfill.size > 0)
-        status = end_backfill_run(a, run, end);
+    return status || run->extras.backfill.size == 0 ? status : end_backfill_run(a, run, end);
+}
+
+enum status settle_end(struct apply *a, const struct open_run *run, struct job_marks *marks, const struct run_end *end)
+{
+    if (!a->is_tagged)
+        return STATUS_OK;
+    enum status status = release_holdings(a, run, end);
     if (status || marks->deleted)
         return status;
-    if ((marks->flags & MARKS_HAS_RULES) != 0)
-        status = count_result(a, run, marks, end->status);
-    if (!status && (marks->flags & MARKS_HAS_RULES) != 0)
-        status = note_last_run(a, run->serial, marks);
+    status = count_result(a, run->serial, marks, end->status, run->scheduled_ms, &run->execution);
     if (!status && (marks->flags & MARKS_HAS_DEPENDENTS) != 0 && !run->extras.no_dependents)
         status = tell_dependents(a, run, end->status);
     return status;
@@ -280,7 +284,12 @@ static enum status restart_counts(struct apply *a, const struct job_spec *before
         tally.since_ms = a->now_ms;
         tally.is_silent = 0;
     }
-    return memcmp(&old, &tally, sizeof old) == 0 ? STATUS_OK : save_tally(a, after->serial, &tally);
+    if (a->is_level_3 && before != NULL &&
+        (after->rules.max_silence_ms == 0 || after->rules.max_silence_ms > before->rules.max_silence_ms))
+        tally.is_silent = 0; /* the leader notes it again if it still is */
+    if (old.is_silent && !tally.is_silent)
+        status = health_set_silent(a, after->serial, 0);
+    return status || memcmp(&old, &tally, sizeof old) == 0 ? status : save_tally(a, after->serial, &tally);
 }
 
 static const struct job_rules no_rules;
@@ -326,6 +335,10 @@ enum status forget_rules(struct apply *a, const struct job_spec *spec)
     if (!a->is_tagged)
         return STATUS_OK;
     enum status status = forget_strikes(a, spec->serial);
+    if (!status && a->is_level_3)
+        status = forget_health(a, spec->serial);
+    if (!status && a->is_level_3)
+        status = spec->rules.tells != 0 ? forget_alerts(a, spec->serial) : pauses_follow_name(a, spec->name, NULL);
     if (!status)
         status = link_lists(a, &spec->rules, spec->serial, false);
     if (!status && spec->rules.depends_count > 0)

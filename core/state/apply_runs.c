@@ -1,7 +1,7 @@
 /* ASSIGN, CANCEL, CLOSE, NODE_UP: runs get a node, lose it, and end. */
 #include <string.h>
 
-#include "state/apply_internal.h"
+#include "state/rounds_internal.h"
 
 /* --- ends of runs --- */
 
@@ -16,10 +16,9 @@ struct run_end plain_end(const struct apply *a, enum run_status status, enum rea
     return (struct run_end){.status = status, .reason = reason, .completed_ms = a->wall_ms, .duration_ms = -1};
 }
 
-/* Updates what the job records about its runs. */
+/* Up to level 2, each run counts for the job. */
 static void count_end(struct job_marks *marks, const struct open_run *run, enum run_status status)
 {
-    marks->executions++;
     if (status == RUN_SKIPPED)
         return;
     if (run->scheduled_ms >= marks->last_run_ms || marks->last_status == RUN_PENDING) {
@@ -35,10 +34,10 @@ static void count_end(struct job_marks *marks, const struct open_run *run, enum 
 }
 
 /* For the metrics of the job. */
-static void note_times(struct job_marks *marks, const struct open_run *run, const struct run_end *end)
+static void note_times(const struct apply *a, struct job_marks *marks, const struct open_run *run, const struct run_end *end)
 {
     int64_t duration_ms = end->duration_ms >= 0 ? end->duration_ms : end->completed_ms - run->started_ms;
-    if (end->status == RUN_SUCCESS)
+    if (end->status == RUN_SUCCESS && !a->is_level_3)
         marks->success_ms = later(marks->success_ms, end->completed_ms);
     if (run->started_ms != 0)
         marks->duration_ms = later(duration_ms, 1);
@@ -76,6 +75,7 @@ static enum status put_execution(struct apply *a, const struct open_run *run, co
         .json = buffer_bytes(&state->json),
         .overrides = a->is_tagged ? run->overrides : (struct bytes){NULL, 0},
         .link = run->extras.link,
+        .round = run->extras.round,
     };
     buffer_clear(&state->row);
     execution_row_encode(&execution, &state->row);
@@ -90,7 +90,7 @@ enum { FAILED_ROW_SIZE = 10 }; /* format, status, serial */
 
 static enum status put_failed(struct apply *a, const struct open_run *run, enum run_status status)
 {
-    if (status != RUN_FAILED && status != RUN_TIMEOUT && status != RUN_LOST)
+    if (!run_status_is_failure(status))
         return STATUS_OK;
     uint8_t row[FAILED_ROW_SIZE] = {ROW_FORMAT, (uint8_t)status};
     store_le64(row + 2, run->serial);
@@ -121,19 +121,22 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
     const struct run_end *end = &ended;
     enum status status = was_open ? leave_open(a, run, marks) : STATUS_OK;
     ended.completed_ms = later(given->completed_ms, run->started_ms);
+    ended.names_round = a->is_level_3;
     if (!status)
         status = put_execution(a, run, end);
     if (!status)
         status = put_failed(a, run, end->status);
     if (status)
         return status;
+    marks->executions++;
+    if (a->is_tagged)
+        note_times(a, marks, run, end);
+    status = publish_closed(a, run, was_open, end);
+    if (status || a->is_level_3)
+        return status ? status : round_end_run(a, run, marks, end);
     uint32_t failures = marks->failures;
     count_end(marks, run, end->status);
-    if (a->is_tagged)
-        note_times(marks, run, end);
-    status = publish_closed(a, run, was_open, end);
-    if (!status)
-        status = note_end(a, run, end, marks, failures);
+    status = note_end(a, run, end, marks, failures);
     return status ? status : settle_end(a, run, marks, end);
 }
 

@@ -36,18 +36,9 @@ static enum status put_strikes(struct apply *a, const struct strike_key *key, co
 
 /* --- plugins --- */
 
-/* Tells the nodes that the version is quarantined, or is not any more. */
-static enum status publish_plugin(struct apply *a, const struct strike_key *key, struct bytes row)
-{
-    struct state_change *change = state_changes_add(a->changes, CHANGE_PLUGIN, 0);
-    if (change != NULL && state_changes_keyed_row(a->changes, change, key_of(key), row))
-        return STATUS_OK;
-    return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
-}
-
 static enum status delete_plugin(struct apply *a, const struct strike_key *key)
 {
-    enum status status = publish_plugin(a, key, (struct bytes){NULL, 0});
+    enum status status = apply_publish(a, CHANGE_PLUGIN, key_of(key), (struct bytes){NULL, 0});
     return status ? status : apply_delete(a, STATE_STRIKES, key_of(key));
 }
 
@@ -65,7 +56,7 @@ static enum status count_job(struct apply *a, const struct strike *strike, uint6
     memcpy(jobs + plugin.jobs.size, job.bytes, sizeof job.bytes);
     plugin = (struct strike_row){.at_ms = a->wall_ms, .jobs = {jobs, plugin.jobs.size + sizeof job.bytes}};
     status = put_strikes(a, &key, &plugin);
-    return status || !strike_row_quarantines(&plugin) ? status : publish_plugin(a, &key, buffer_bytes(&a->state->row));
+    return status || !strike_row_quarantines(&plugin) ? status : apply_publish(a, CHANGE_PLUGIN, key_of(&key), buffer_bytes(&a->state->row));
 }
 
 /* The job is not quarantined any more. A plugin that is stays so, until somebody releases it. */

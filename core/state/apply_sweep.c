@@ -2,8 +2,8 @@
  */
 #include <string.h>
 
-#include "state/apply_internal.h"
 #include "state/history.h"
+#include "state/rounds_internal.h"
 
 /* The limits by count and bytes, which spare no run. */
 static bool is_beyond_limits(const struct apply *a, const struct sweep *sweep, const struct job_marks *marks)
@@ -35,11 +35,13 @@ static enum status delete_execution(struct apply *a, const struct id *id, const 
     work->executions_count--;
     work->executions_bytes -= size;
     a->result->sweep_deleted++;
-    bool failed = execution->status == RUN_FAILED || execution->status == RUN_TIMEOUT || execution->status == RUN_LOST;
+    bool failed = run_status_is_failure(execution->status);
     uint64_t serial = execution->serial; /* copied, because the first delete invalidates the row */
     enum status status = apply_delete(a, STATE_EXECUTIONS, KEY_BYTES(*id));
     if (!status && failed)
         status = apply_delete(a, STATE_FAILED, KEY_BYTES(*id));
+    if (!status && a->is_level_3 && execution->status != RUN_SUCCESS)
+        status = round_expire(a, id_is_zero(&execution->round) ? id : &execution->round);
     if (status || !marks)
         return status;
     marks->executions--;

@@ -169,12 +169,6 @@ static void check_idempotency_by_time(struct check *c, struct bytes key)
         PROBLEM(c, key, "the row of idempotency that it lists is not there");
 }
 
-static void check_tally(struct check *c, struct bytes key)
-{
-    if (!is_there(c, STATE_SCHED, key))
-        PROBLEM(c, key, "its job is not there");
-}
-
 static void check_holder(struct check *c, struct bytes key)
 {
     struct bytes execution = {(const uint8_t *)key.data + key.size - ID_SIZE, ID_SIZE};
@@ -182,10 +176,22 @@ static void check_holder(struct check *c, struct bytes key)
         PROBLEM(c, key, "the run that holds the lock is not open");
 }
 
-static void check_backfill(struct check *c, struct bytes key)
+/* For tables whose keys begin with the serial of a job. */
+static void check_owner(struct check *c, struct bytes key)
 {
     if (!is_there(c, STATE_SCHED, (struct bytes){key.data, SERIAL_KEY_SIZE}))
         PROBLEM(c, key, "its job is not there");
+}
+
+/* The jobs of a round may be deleted. */
+static void check_step(struct check *c, struct bytes key)
+{
+    const uint8_t *at = key.data;
+    struct id round;
+    memcpy(round.bytes, at + 1 + (*at == ROUND_KEY_WAITING ? SERIAL_KEY_SIZE : 0), ID_SIZE);
+    struct round_key head = round_key_step(&round, 0);
+    if (!is_there(c, STATE_ROUNDS, KEY_BYTES(head)))
+        PROBLEM(c, key, "its round is not there");
 }
 
 static void check_ping_key(struct check *c, struct bytes key, struct bytes row)
@@ -275,14 +281,17 @@ static void check_relations(struct check *c, struct bytes key, struct bytes row)
     case STATE_IDEMPOTENCY_COUNTS:
         c->keys_counted += load_le32((const uint8_t *)row.data + 1);
         return;
-    case STATE_TALLIES:
-        check_tally(c, key);
-        return;
     case STATE_HOLDERS:
         check_holder(c, key);
         return;
+    case STATE_TALLIES:
     case STATE_BACKFILLS:
-        check_backfill(c, key);
+    case STATE_HEALTH:
+    case STATE_ALERTS:
+        check_owner(c, key);
+        return;
+    case STATE_ROUNDS:
+        check_step(c, key);
         return;
     case STATE_LINKS:
         check_link(c, key, row);

@@ -1,6 +1,7 @@
 /* Whether a row is valid for its table and key. For tables that others wrote: snapshots, `chronos store check`. */
 #include <string.h>
 
+#include "state/alerts.h"
 #include "state/audit.h"
 #include "state/state_internal.h"
 
@@ -213,6 +214,36 @@ static enum status check_strikes(struct bytes key, struct bytes row, struct erro
     return status;
 }
 
+static enum status check_health(struct bytes key, struct bytes row, struct error *err)
+{
+    struct health_row health;
+    enum status status = check_key_size(key, SERIAL_KEY_SIZE, err);
+    return status ? status : health_row_decode(row, &health, err);
+}
+
+static enum status check_rounds(struct bytes key, struct bytes row, struct error *err)
+{
+    const uint8_t *at = key.data;
+    struct reader r = reader_of(row.data, row.size);
+    struct round_row round;
+    struct step_row step;
+    enum status status = check_key_size(key, sizeof(struct round_key), err);
+    if (!status && *at == ROUND_KEY_STEP)
+        return load_be64(at + 1 + ID_SIZE) == 0 ? round_row_decode(row, &round, err) : step_row_decode(row, &step, err);
+    if (!status && *at != ROUND_KEY_WAITING)
+        return error_set(err, STATUS_CORRUPT, "the key names no round");
+    if (!status)
+        status = row_open(&r, "rounds", err);
+    return status ? status : row_close(&r, "rounds", err);
+}
+
+static enum status check_alerts(struct bytes key, struct bytes row, struct error *err)
+{
+    struct alert_row alert;
+    enum status status = check_key_size(key, sizeof(struct alert_key), err);
+    return status ? status : alert_row_decode(row, &alert, err);
+}
+
 static enum status check_meta(struct bytes key, struct bytes row, struct error *err)
 {
     enum state_meta_row which;
@@ -245,6 +276,9 @@ enum status state_check_row(enum state_table table, struct bytes key, struct byt
         [STATE_BACKFILLS] = check_backfills,
         [STATE_AUDIT] = check_audit,
         [STATE_STRIKES] = check_strikes,
+        [STATE_HEALTH] = check_health,
+        [STATE_ROUNDS] = check_rounds,
+        [STATE_ALERTS] = check_alerts,
     };
     static_assert(sizeof checks / sizeof checks[0] == STATE_TABLE_COUNT, "each table has its check");
     assert(table < STATE_TABLE_COUNT);

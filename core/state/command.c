@@ -473,6 +473,8 @@ void trigger_cause_encode(const struct trigger_cause *cause, struct buffer *comm
         command_add_field(command, COMMAND_FIELD_NO_DEPENDENTS, (struct bytes){"", 0});
     if (cause->link.size > 0)
         command_add_field(command, COMMAND_FIELD_LINK, cause->link);
+    if (!id_is_zero(&cause->replayed))
+        command_add_field(command, COMMAND_FIELD_REPLAYED, (struct bytes){cause->replayed.bytes, ID_SIZE});
 }
 
 static void end_without_fields(struct buffer *out)
@@ -496,6 +498,43 @@ void follow_encode(const struct event_key *events, uint32_t count, struct buffer
     put_u32(out, count);
     for (uint32_t i = 0; i < count; i++)
         buffer_append(out, events[i].bytes, sizeof events[i].bytes);
+    end_without_fields(out);
+}
+
+void follow_add_times(struct buffer *command, const struct source_times *times, uint32_t count)
+{
+    struct buffer packed;
+    buffer_init(&packed, ENTRY_SIZE_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        put_i64(&packed, times[i].next_ms);
+        put_i64(&packed, times[i].period_ms);
+    }
+    command_add_field(command, COMMAND_FIELD_TIMES, buffer_bytes(&packed));
+    if (packed.failed && !command->failed)
+        command->failed = packed.failed;
+    buffer_deinit(&packed);
+}
+
+void owe_encode(const struct owed *items, uint32_t count, struct buffer *out)
+{
+    put_tagged_header(out, COMMAND_OWE);
+    put_u32(out, count);
+    for (uint32_t i = 0; i < count; i++) {
+        put_u64(out, items[i].notifier);
+        put_u64(out, items[i].serial);
+        put_u32(out, items[i].events);
+    }
+    end_without_fields(out);
+}
+
+void hold_encode(const struct hold *items, uint32_t count, struct buffer *out)
+{
+    put_tagged_header(out, COMMAND_HOLD);
+    put_u32(out, count);
+    for (uint32_t i = 0; i < count; i++) {
+        put_u64(out, items[i].serial);
+        put_string(out, items[i].why);
+    }
     end_without_fields(out);
 }
 

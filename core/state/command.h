@@ -43,6 +43,8 @@ enum command_type {
     /* only at feature level 3: */
     COMMAND_PING_KEY = 26,
     COMMAND_PING_EXTEND = 27,
+    COMMAND_OWE = 28,
+    COMMAND_HOLD = 29,
 };
 enum {
     COMMAND_FORMAT = 1,
@@ -75,11 +77,13 @@ enum {
     COMMAND_FIELD_KEPT = COMMAND_FIELD_OWN + 1,  /* of SWEEP: u32, see sweep_add_kept */
     COMMAND_FIELD_TAIL = COMMAND_FIELD_OWN,      /* of PING: ping.tail */
     COMMAND_FIELD_RID = COMMAND_FIELD_OWN + 1,   /* of PING: i64, ping.rid */
+    COMMAND_FIELD_TIMES = COMMAND_FIELD_OWN, /* of FOLLOW: struct source_times for each event */
     COMMAND_FIELD_SCHEDULED = COMMAND_FIELD_OWN + 1,
     COMMAND_FIELD_VERSION = COMMAND_FIELD_OWN + 2,
     COMMAND_FIELD_EVENTS = COMMAND_FIELD_OWN + 3,
     COMMAND_FIELD_NO_DEPENDENTS = COMMAND_FIELD_OWN + 4,
     COMMAND_FIELD_LINK = COMMAND_FIELD_OWN + 5,
+    COMMAND_FIELD_REPLAYED = COMMAND_FIELD_OWN + 6,
 };
 /* Adds a field of the command's type; in ascending order. A command of format 1 becomes one of format 2. */
 void command_add_field(struct buffer *command, uint16_t tag, struct bytes value);
@@ -145,7 +149,7 @@ struct decided_slot {
     enum reason reason;       /* why it has no node: CAPACITY, NO_NODE */
     uint8_t home;             /* placement `all`: 1 + index of the run's node; 0: none */
 };
-enum { NODE_NONE = 0xff, COMMAND_NODES_MAX = 16 };
+enum { NODE_NONE = 0xff };
 struct decided_range {
     int64_t first_ms, last_ms;
     uint64_t count;
@@ -233,6 +237,7 @@ struct trigger_cause {
     char executor[EXECUTOR_TEXT_SIZE]; /* with job_version: its executor */
     bool no_dependents;
     struct bytes link; /* see struct run_extras; borrowed */
+    struct id replayed; /* REPLAY at level 3: the round of the run; zero: not given */
     /* DEPENDENCY: the START event that it answers. NOTIFICATION: those that the message tells (none: a sample, for a
      * test); `is_last`: nobody else is to be told. The command takes effect only while all of them are there. */
     uint32_t event_count;
@@ -381,6 +386,8 @@ void resource_put_encode(const struct resource_put *command, struct buffer *out)
  * is done leaves; the others go on with the next FOLLOW. Events of other kinds leave at once. */
 enum { FOLLOW_LINKS_MAX = 512 };
 void follow_encode(const struct event_key *events, uint32_t count, struct buffer *out);
+/* Level 3: for each event, the times of its `source` after its scheduled time. Joins across rounds need them. */
+void follow_add_times(struct buffer *command, const struct source_times *times, uint32_t count);
 
 /* NOTE: what only the leader's clock tells of a run or a job. STALE: it ended, or was noted. */
 struct note {
@@ -455,6 +462,23 @@ struct strike {
 void strike_encode(const struct strike *command, struct buffer *out);
 /* RELEASE: ends the quarantine of all versions of the executor's plugin. NOT_FOUND: there is none. */
 void release_encode(const char *executor, struct buffer *out);
+
+/* --- feature level 3 --- */
+
+/* OWE: makes events for one notifier, about the present state of a job. STALE: the job has changed, or a message about it
+ * is being sent. */
+struct owed {
+    uint64_t notifier, serial;
+    uint32_t events; /* a bit for each enum job_event; 0: the alert is over, and the notifier does not report that */
+};
+void owe_encode(const struct owed *items, uint32_t count, struct buffer *out);
+
+/* HOLD: why the leader cannot schedule or place a job. STALE: the job is gone, or this is known. */
+struct hold {
+    uint64_t serial;
+    char why[ERROR_TEXT_SIZE]; /* "": it can */
+};
+void hold_encode(const struct hold *items, uint32_t count, struct buffer *out);
 
 void noop_encode(struct buffer *out);
 

@@ -35,14 +35,14 @@ static void take_text_field(struct reader *fields, struct bytes value, char *out
 static uint16_t own_count(enum command_type type)
 {
     if (type == COMMAND_TRIGGER)
-        return COMMAND_FIELD_LINK - COMMAND_FIELD_OWN + 1;
+        return COMMAND_FIELD_REPLAYED - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_JOB_PUT)
         return COMMAND_FIELD_SHOWN - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_SWEEP)
         return COMMAND_FIELD_KEPT - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_PING)
         return COMMAND_FIELD_RID - COMMAND_FIELD_OWN + 1;
-    return type == COMMAND_DRAIN || type == COMMAND_NODE_UP ? 1 : 0;
+    return type == COMMAND_DRAIN || type == COMMAND_NODE_UP || type == COMMAND_FOLLOW ? 1 : 0;
 }
 
 /* The member that a field of struct audit_entry belongs to; NULL: it is another field. */
@@ -367,6 +367,8 @@ bool take_trigger_cause(const struct command_own *own, struct trigger_cause *ret
     if ((scheduled->data != NULL && scheduled->size != 8) || (version->data != NULL && version->size < 5) ||
         events->size % CAUSED_EVENT_SIZE != 0 || (ret->link.size != 0 && ret->link.size != RUN_LINK_SIZE))
         return false;
+    if (own_value(own, COMMAND_FIELD_REPLAYED)->size == ID_SIZE)
+        memcpy(ret->replayed.bytes, own_value(own, COMMAND_FIELD_REPLAYED)->data, ID_SIZE);
     if (trigger->data != NULL)
         ret->trigger = (enum run_trigger) * (const uint8_t *)trigger->data;
     if (scheduled->data != NULL)

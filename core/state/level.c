@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "state/apply_internal.h"
+#include "state/rounds_internal.h"
 
 uint32_t feature_level_known(void)
 {
@@ -41,6 +41,8 @@ enum status apply_feature_level(struct apply *a)
         return status;
     store_le32(row, level);
     work->feature_level = level;
-    return apply_put(a, STATE_META, (struct bytes){meta_feature_level, strlen(meta_feature_level)},
+    if (level >= LEVEL_ROUNDS && !a->is_level_3)
+        status = upgrade_to_rounds(a);
+    return status ? status : apply_put(a, STATE_META, (struct bytes){meta_feature_level, strlen(meta_feature_level)},
                      (struct bytes){row, sizeof row});
 }

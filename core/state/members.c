@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/id.h"
+
 static const void *place(const void *from, const struct member_field *field)
 {
     return (const char *)from + field->offset;
@@ -11,7 +13,19 @@ static bool is_used(const void *from, const struct member_field *field)
 {
     if (field->type == MEMBER_INT64)
         return *(const int64_t *)place(from, field) != 0;
+    if (field->type == MEMBER_ID)
+        return !id_is_zero(place(from, field));
+    if (field->type == MEMBER_STRING)
+        return *(const char *)place(from, field) != '\0';
     return ((const struct bytes *)place(from, field))->size != 0;
+}
+
+static struct bytes value_of(const void *from, const struct member_field *field)
+{
+    const void *at = place(from, field);
+    if (field->type == MEMBER_ID)
+        return (struct bytes){at, field->size};
+    return field->type == MEMBER_STRING ? (struct bytes){at, strlen(at)} : *(const struct bytes *)at;
 }
 
 bool members_are_used(const void *from, const struct member_field *table, size_t count)
@@ -29,7 +43,7 @@ void put_members(struct buffer *out, const void *from, const struct member_field
         if (!is_used(from, &table[i]))
             continue;
         if (table[i].type != MEMBER_INT64) {
-            put_field(out, table[i].tag, *(const struct bytes *)place(from, &table[i]));
+            put_field(out, table[i].tag, value_of(from, &table[i]));
             continue;
         }
         store_le64(number, (uint64_t) * (const int64_t *)place(from, &table[i]));
@@ -45,6 +59,11 @@ static void take_member(struct reader *fields, struct bytes value, const struct 
     else if (field->type == MEMBER_BYTES ||
              (field->type == MEMBER_TEXTS && value.size > 0 && ((const char *)value.data)[value.size - 1] == '\0'))
         *(struct bytes *)(void *)to = value;
+    else if (field->type == MEMBER_ID && value.size == field->size)
+        memcpy(to, value.data, value.size);
+    else if (field->type == MEMBER_STRING && value.size > 0 && value.size < field->size &&
+             memchr(value.data, '\0', value.size) == NULL)
+        *(char *)mempcpy(to, value.data, value.size) = '\0';
     else
         fields->failed = true;
 }

@@ -1,4 +1,4 @@
-/* Members of a struct as tagged fields (fields.h): int64_t, and lists of texts. Members that are zero or empty are not
+/* Members of a struct as tagged fields (fields.h): int64_t, ids, texts and lists of texts. Members that are zero or empty are not
  * written, and a reader passes over tags that it does not know. */
 #ifndef CHRONOS_STATE_MEMBERS_H
 #define CHRONOS_STATE_MEMBERS_H
@@ -7,10 +7,16 @@
 
 #include "state/fields.h"
 
-enum member_type { MEMBER_INT64, MEMBER_TEXTS, MEMBER_BYTES };
+enum member_type {
+    MEMBER_INT64,
+    MEMBER_TEXTS, /* this one and the next: struct bytes */
+    MEMBER_BYTES,
+    MEMBER_ID,
+    MEMBER_STRING, /* an array of char; stored without its NUL */
+};
 struct member_field {
     uint16_t tag; /* ascending in a table */
-    uint16_t offset;
+    uint16_t offset, size;
     enum member_type type;
 };
 bool members_are_used(const void *from, const struct member_field *table, size_t count);

@@ -98,6 +98,39 @@ enum status state_get_marks(struct state_view *view, uint64_t serial, struct job
     return status ? state_wrap_row(err, STATE_MARKS, KEY_BYTES(key)) : STATUS_OK;
 }
 
+enum status state_get_health(struct state_view *view, uint64_t serial, struct health_row *ret, struct error *err)
+{
+    struct serial_key key = serial_key(serial);
+    struct bytes row;
+    *ret = (struct health_row){.troubles = 0};
+    enum status status = get(view, STATE_HEALTH, KEY_BYTES(key), &row, err);
+    if (status)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return health_row_decode(row, ret, err) ? state_wrap_row(err, STATE_HEALTH, KEY_BYTES(key)) : STATUS_OK;
+}
+
+enum status state_get_tally(struct state_view *view, uint64_t serial, struct job_tally *ret, struct error *err)
+{
+    struct serial_key key = serial_key(serial);
+    struct bytes row;
+    *ret = (struct job_tally){.runs = 0};
+    enum status status = get(view, STATE_TALLIES, KEY_BYTES(key), &row, err);
+    if (status)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return job_tally_decode(row, ret, err) ? state_wrap_row(err, STATE_TALLIES, KEY_BYTES(key)) : STATUS_OK;
+}
+
+enum status state_get_step(struct state_view *view, const struct id *round, uint64_t serial, struct step_row *ret,
+                           struct error *err)
+{
+    struct round_key key = round_key_step(round, serial);
+    struct bytes row;
+    enum status status = get(view, STATE_ROUNDS, KEY_BYTES(key), &row, err);
+    if (status)
+        return status;
+    return step_row_decode(row, ret, err) ? state_wrap_row(err, STATE_ROUNDS, KEY_BYTES(key)) : STATUS_OK;
+}
+
 enum status state_get_spec(struct state_view *view, uint64_t serial, struct job_spec *ret, struct error *err)
 {
     struct serial_key key = serial_key(serial);

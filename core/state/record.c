@@ -117,6 +117,52 @@ bool node_loss_parse(const char *text, enum node_loss_policy *ret)
     return true;
 }
 
+bool run_status_is_failure(enum run_status status)
+{
+    return status == RUN_FAILED || status == RUN_TIMEOUT || status == RUN_LOST;
+}
+
+enum run_status run_status_combine(enum run_status a, enum run_status b)
+{
+    if (run_status_is_failure(a) || run_status_is_failure(b))
+        return run_status_is_failure(a) ? a : b;
+    if (a == RUN_CANCELLED || b == RUN_CANCELLED)
+        return RUN_CANCELLED;
+    return a == RUN_SUCCESS || b == RUN_SUCCESS ? RUN_SUCCESS : RUN_SKIPPED;
+}
+
+enum reason reason_parse(const char *name)
+{
+    int reason = name != NULL ? REASON_COUNT - 1 : REASON_NONE;
+    while (reason > REASON_NONE && strcmp(reason_name((enum reason)reason), name) != 0)
+        reason--;
+    return (enum reason)reason;
+}
+
+bool reason_loses_time(enum reason reason)
+{
+    return reason == REASON_MISSED || reason == REASON_CATCHUP_WINDOW || reason == REASON_CATCHUP_LIMIT ||
+           reason == REASON_NO_NODE || reason == REASON_CAPACITY || reason == REASON_EXECUTOR_FAILED ||
+           reason == REASON_QUEUE_FULL || reason == REASON_RESTORED;
+}
+
+bool reason_is_overlap(enum reason reason)
+{
+    return reason == REASON_OVERLAP || reason == REASON_MAX_CONCURRENT || reason == REASON_SUPERSEDED ||
+           reason == REASON_REPLACED;
+}
+
+struct step_end step_end_of(uint64_t serial, enum run_status status, enum reason reason)
+{
+    if (status == RUN_SUCCESS)
+        return (struct step_end){.status = status, .reason = reason};
+    return (struct step_end){.status = status,
+                             .reason = reason,
+                             .is_planned = reason == REASON_CALENDAR || reason == REASON_MAX_RUNS,
+                             .culprit = (int64_t)serial,
+                             .cause = reason};
+}
+
 bool run_status_terminal(enum run_status status)
 {
     return status != RUN_PENDING && status != RUN_RUNNING;

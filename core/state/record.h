@@ -16,6 +16,7 @@
 #define EXECUTION_ID_PREFIX "exec_"
 
 enum {
+    COMMAND_NODES_MAX = 16,
     NODE_TEXT_SIZE = NODE_NAME_MAX + 1,
     EXECUTOR_TEXT_SIZE = 64,
     ZONE_TEXT_SIZE = 64,
@@ -69,7 +70,9 @@ enum {
     X(FAILURES, "failures", "The job was disabled after too many failed runs in a row.")                               \
     X(NO_PING, "no_ping", "No ping came in time.")                                                                     \
     X(PING, "ping", "The job runs elsewhere, and no ping has come yet.")                                               \
-    X(QUARANTINED, "quarantined", "The job is quarantined, because its runs crashed the plugin of its executor.")
+    X(QUARANTINED, "quarantined", "The job is quarantined, because its runs crashed the plugin of its executor.") \
+    X(PARENT, "parent", "A job that this one depends on did not end as asked.") \
+    X(DISABLED, "disabled", "The job was disabled before the run could start.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")
@@ -112,6 +115,13 @@ bool concurrency_parse(const char *text, enum concurrency *ret);
 bool missed_policy_parse(const char *text, enum missed_policy *ret);
 bool node_loss_parse(const char *text, enum node_loss_policy *ret);
 bool run_status_terminal(enum run_status status);
+bool run_status_is_failure(enum run_status status); /* FAILED, TIMEOUT, LOST */
+/* The result of two runs in one round: a failure outweighs a cancelled run, that a success, and that a skipped run. */
+enum run_status run_status_combine(enum run_status a, enum run_status b);
+enum reason reason_parse(const char *name); /* NONE: NULL, or unknown */
+bool reason_loses_time(enum reason reason); /* a due time that is skipped for it is lost, and not by plan */
+bool reason_is_overlap(enum reason reason); /* another run of the job does the work */
+struct step_end step_end_of(uint64_t serial, enum run_status status, enum reason reason);
 /* The time from which catchup_window counts, by the wall clock: the scheduled time, or the creation of a run that
  * repeats or follows another one and has the scheduled time of that. */
 int64_t run_waits_since(enum run_trigger trigger, int64_t scheduled_ms, const struct id *execution);
@@ -199,7 +209,9 @@ enum {
     MARKS_IS_UNTOLD = 8,
     MARKS_IS_MEASURED = 16,
     MARKS_IS_QUARANTINED = 32,
-    MARKS_FLAGS_ALL = 63
+    MARKS_DISABLED_ITSELF = 64,    /* level 3: no person disabled it */
+    MARKS_LAST_IS_TRIGGERED = 128, /* level 3: last_run_ms is the time of a person's trigger */
+    MARKS_FLAGS_ALL = 255
 };
 #define METRICS_TAG "metrics=true" /* the metrics of these jobs come before those of others */
 enum { JOB_MARKS_SIZE = 64, JOB_MARKS_SIZE_MAX = 80 };
@@ -263,6 +275,10 @@ struct open_run {
     struct attempt_record history[ATTEMPTS_KEPT];
     struct run_extras extras;
 };
+const struct id *run_round(const struct open_run *run);
+bool run_is_old(const struct open_run *run); /* a backfill or a replay of an older time, or a step of one */
+/* A step of a backfill, catch-up or replay: it waits for the other runs of its job, and none replaces it. */
+bool run_keeps_turn(const struct open_run *run);
 void open_run_encode(const struct open_run *run, struct buffer *out);
 enum run_phase open_row_phase(struct bytes row); /* reads only the phase; 0: the row is damaged */
 must_use enum status open_run_decode(const struct id *key, struct bytes row, struct open_run *ret, struct error *err);
@@ -277,6 +293,7 @@ struct execution_row {
     struct bytes json; /* borrowed */
     /* Feature level 2: as in struct open_run, for a replay, and as in struct run_extras; borrowed. */
     struct bytes overrides, link;
+    struct id round; /* feature level 3; zero: the run began its round */
 };
 void execution_row_encode(const struct execution_row *row, struct buffer *out);
 must_use enum status execution_row_decode(struct bytes row, struct execution_row *ret, struct error *err);

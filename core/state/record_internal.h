@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "base/codec.h"
-#include "state/fields.h"
+#include "state/members.h"
 #include "state/record.h"
 
 enum { ROW_FORMAT = 1, ROW_FORMAT_TAGGED = 2 /* feature level 2: ends in tagged fields */, ID_SIZE = 16 };
@@ -22,6 +22,19 @@ must_use enum status row_open(struct reader *r, const char *what, struct error *
 must_use enum status row_open_tagged(struct reader *r, const char *what, struct reader *ret_fields, struct error *err);
 /* CORRUPT: the reader failed, or did not reach the end of the row. */
 must_use enum status row_close(const struct reader *r, const char *what, struct error *err);
+
+/* Rows that are a format byte and tagged fields, and the lines of their tables. */
+void put_fields_row(struct buffer *out, const void *from, const struct member_field *table, size_t count);
+must_use enum status take_fields_row(struct bytes row, const char *what, void *ret, const struct member_field *table,
+                                     size_t count, struct error *err);
+#define MEMBER(tag, type, member, kind) {tag, offsetof(struct type, member), sizeof((struct type *)NULL)->member, kind}
+#define INT(tag, type, member) MEMBER(tag, type, member, MEMBER_INT64)
+#define TEXTS(tag, type, member) MEMBER(tag, type, member, MEMBER_TEXTS)
+#define BYTES(tag, type, member) MEMBER(tag, type, member, MEMBER_BYTES)
+#define ID(tag, type, member) MEMBER(tag, type, member, MEMBER_ID)
+#define STRING(tag, type, member) MEMBER(tag, type, member, MEMBER_STRING)
+#define COUNT(table) (sizeof(table) / sizeof(table)[0])
+bool step_end_is_possible(const struct step_end *end);
 
 /* record_rules.c: the fields of a row of `sched`, and of one of `open` */
 void put_job_rules(struct buffer *out, const struct job_rules *rules);
@@ -41,7 +54,10 @@ struct run_end {
     struct bytes output_head, output_tail;
     uint64_t output_bytes;
     bool output_truncated;
+    const char *error; /* of a run without an attempt; NULL: none */
+    bool names_round;  /* feature level 3 */
 };
+const char *run_error(const struct open_run *run, const struct run_end *end); /* "": none */
 /* Writes an ended run as the API returns it. `scratch` is a buffer for the output's text. */
 void execution_json(const struct open_run *run, const struct run_end *end, struct buffer *scratch, struct buffer *out);
 

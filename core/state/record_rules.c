@@ -7,20 +7,6 @@
 #include "state/members.h"
 #include "state/record_internal.h"
 
-#define INT(tag, type, member)                                                                                         \
-    {                                                                                                                  \
-        tag, offsetof(struct type, member), MEMBER_INT64                                                               \
-    }
-#define TEXTS(tag, type, member)                                                                                       \
-    {                                                                                                                  \
-        tag, offsetof(struct type, member), MEMBER_TEXTS                                                               \
-    }
-#define BYTES(tag, type, member)                                                                                       \
-    {                                                                                                                  \
-        tag, offsetof(struct type, member), MEMBER_BYTES                                                               \
-    }
-#define COUNT(table) (sizeof(table) / sizeof(table)[0])
-
 /* Tags are on disk: append only. */
 static const struct member_field rule_fields[] = {
     INT(1, job_rules, start_ms),
@@ -45,12 +31,14 @@ static const struct member_field rule_fields[] = {
     TEXTS(20, job_rules, tells_of),
     TEXTS(21, job_rules, variables),
     INT(22, job_rules, ping_every_ms),
+    INT(30, job_rules, tells_output),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),    BYTES(2, run_extras, backfill),       INT(3, run_extras, no_dependents),
     INT(4, run_extras, is_warned),  BYTES(5, run_extras, parents),        BYTES(6, run_extras, context),
     BYTES(7, run_extras, reported), INT(8, run_extras, reported_bytes),   INT(9, run_extras, siblings),
     BYTES(10, run_extras, link),    BYTES(11, run_extras, reported_tail), INT(12, run_extras, ping_rid),
+    ID(15, run_extras, round), INT(16, run_extras, round_flags), BYTES(17, run_extras, alerts),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),
@@ -68,6 +56,7 @@ static const struct member_field tally_fields[] = {
     INT(13, job_tally, ended_rids[1]),
     INT(14, job_tally, ended_rids[2]),
     INT(15, job_tally, ended_rids[3]),
+    INT(20, job_tally, has_waited), INT(21, job_tally, blocked_round), INT(22, job_tally, blocked_ms), INT(23, job_tally, newest_round_ms), ID(24, job_tally, broken_round),
 };
 static const struct member_field resource_fields[] = {
     INT(1, resource_row, version),      INT(2, resource_row, created_ms), INT(3, resource_row, updated_ms),
@@ -78,13 +67,16 @@ static const struct member_field link_fields[] = {
     INT(1, link_row, on),
     INT(2, link_row, round),
     BYTES(3, link_row, execution),
+    INT(4, link_row, end.status), INT(5, link_row, end.reason), INT(6, link_row, end.is_planned), INT(7, link_row, end.culprit),
+    INT(8, link_row, end.cause), ID(9, link_row, of_round), INT(10, link_row, scheduled_ms), INT(11, link_row, source),
+    INT(12, link_row, times.next_ms), INT(13, link_row, times.period_ms),
 };
 static const struct member_field event_fields[] = {
     INT(1, event_row, kind),        INT(2, event_row, serial),     INT(3, event_row, at_ms),
     INT(4, event_row, status),      INT(5, event_row, reason),     INT(6, event_row, scheduled_ms),
     INT(7, event_row, attempts),    INT(8, event_row, count),      INT(9, event_row, cursor),
     TEXTS(10, event_row, job_name), TEXTS(11, event_row, error),   BYTES(12, event_row, executions),
-    TEXTS(13, event_row, told),     INT(14, event_row, is_repeat),
+    TEXTS(13, event_row, told),     INT(14, event_row, is_repeat), ID(15, event_row, round), INT(16, event_row, source), ID(17, event_row, job), INT(18, event_row, notifier), TEXTS(19, event_row, nodes),
 };
 static const struct member_field backfill_fields[] = {
     BYTES(1, backfill_row, job),          INT(2, backfill_row, from_ms),      INT(3, backfill_row, to_ms),
@@ -121,6 +113,17 @@ const char *job_event_name(enum job_event kind)
 {
     assert(kind < EVENT_COUNT);
     return event_names[kind];
+}
+
+bool job_event_is_message(enum job_event kind)
+{
+    return kind != EVENT_DEPENDENTS && kind != EVENT_LAST && kind != EVENT_START;
+}
+
+void tally_empty_collection(struct job_tally *tally)
+{
+    tally->round++;
+    tally->collected = tally->has_waited = tally->blocked_round = tally->blocked_ms = 0;
 }
 
 bool job_rules_are_used(const struct job_rules *rules)
@@ -162,8 +165,7 @@ void take_run_extras(struct reader *fields, struct run_extras *ret)
         fields->failed = true;
 }
 
-/* Rows that are a format byte and fields. */
-static void put_fields_row(struct buffer *out, const void *from, const struct member_field *table, size_t count)
+void put_fields_row(struct buffer *out, const void *from, const struct member_field *table, size_t count)
 {
     put_u8(out, ROW_FORMAT_TAGGED);
     size_t begin = fields_begin(out);
@@ -171,7 +173,7 @@ static void put_fields_row(struct buffer *out, const void *from, const struct me
     fields_end(out, begin);
 }
 
-static enum status take_fields_row(struct bytes row, const char *what, void *ret, const struct member_field *table,
+enum status take_fields_row(struct bytes row, const char *what, void *ret, const struct member_field *table,
                                    size_t count, struct error *err)
 {
     struct reader r = reader_of(row.data, row.size), fields;
@@ -273,6 +275,8 @@ enum status link_row_decode(struct bytes row, struct link_row *ret, struct error
 {
     struct link_row link = {.on = 0};
     enum status status = take_fields_row(row, "links", &link, link_fields, COUNT(link_fields), err);
+    if (!status && (!step_end_is_possible(&link.end) || link.scheduled_ms < 0 || link.times.next_ms < 0))
+        return error_set(err, STATUS_CORRUPT, "a row of links holds an impossible value");
     if (!status)
         *ret = link;
     return status;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/record_internal.h"
+#include "state/rounds.h"
 
 static void put_attempt(struct buffer *out, const struct attempt_record *attempt)
 {
@@ -35,6 +36,28 @@ void open_run_add_attempt(struct open_run *run, const struct attempt_record *att
         run->history_count--;
     }
     run->history[run->history_count++] = *attempt;
+}
+
+const struct id *run_round(const struct open_run *run)
+{
+    return id_is_zero(&run->extras.round) ? &run->execution : &run->extras.round;
+}
+
+bool run_is_old(const struct open_run *run)
+{
+    return run->trigger == TRIGGER_BACKFILL || (run->extras.round_flags & ROUND_IS_OLD) != 0;
+}
+
+bool run_keeps_turn(const struct open_run *run)
+{
+    return run->trigger == TRIGGER_DEPENDENCY && (run->extras.round_flags & ROUND_WAITS) != 0;
+}
+
+const char *run_error(const struct open_run *run, const struct run_end *end)
+{
+    if (end != NULL && end->error != NULL)
+        return end->error;
+    return run->history_count > 0 ? run->history[run->history_count - 1].error : "";
 }
 
 void open_run_encode(const struct open_run *run, struct buffer *out)
@@ -135,11 +158,12 @@ enum status open_run_decode(const struct id *key, struct bytes row, struct open_
     return STATUS_OK;
 }
 
-enum { EXECUTION_FIELD_OVERRIDES = 1, EXECUTION_FIELD_LINK = 2 };
+enum { EXECUTION_FIELD_OVERRIDES = 1, EXECUTION_FIELD_LINK = 2, EXECUTION_FIELD_ROUND = 3 };
 
 void execution_row_encode(const struct execution_row *row, struct buffer *out)
 {
-    bool is_tagged = row->trigger > TRIGGER_REPLAY || row->overrides.size > 0 || row->link.size > 0;
+    bool has_round = !id_is_zero(&row->round);
+    bool is_tagged = row->trigger > TRIGGER_REPLAY || row->overrides.size > 0 || row->link.size > 0 || has_round;
     put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_u8(out, (uint8_t)row->status);
     put_u8(out, (uint8_t)row->trigger);
@@ -155,6 +179,8 @@ void execution_row_encode(const struct execution_row *row, struct buffer *out)
         put_field(out, EXECUTION_FIELD_OVERRIDES, row->overrides);
     if (row->link.size > 0)
         put_field(out, EXECUTION_FIELD_LINK, row->link);
+    if (has_round)
+        put_field(out, EXECUTION_FIELD_ROUND, (struct bytes){row->round.bytes, ID_SIZE});
     fields_end(out, begin);
 }
 
@@ -180,6 +206,8 @@ enum status execution_row_decode(struct bytes bytes, struct execution_row *ret, 
             row.overrides = value;
         else if (tag == EXECUTION_FIELD_LINK)
             row.link = value;
+        else if (tag == EXECUTION_FIELD_ROUND && value.size == ID_SIZE)
+            memcpy(row.round.bytes, value.data, ID_SIZE);
     r.failed |= fields.failed;
     status = row_close(&r, "executions", err);
     if (status)

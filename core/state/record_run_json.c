@@ -113,11 +113,6 @@ static void write_result_code(struct json_writer *w, const struct open_run *run)
     member_code(w, last ? last->exit_code : -1, last ? last->status_code : -1);
 }
 
-static void write_result_error(struct json_writer *w, const struct open_run *run)
-{
-    member_text(w, "error", run->history_count ? run->history[run->history_count - 1].error : "");
-}
-
 static void write_output(struct json_writer *w, const struct run_end *end, struct buffer *scratch)
 {
     size_t kept = end->output_head.size + end->output_tail.size;
@@ -149,7 +144,9 @@ void execution_json(const struct open_run *run, const struct run_end *end, struc
     write_attempts(&w, run, false);
     write_result_code(&w, run);
     write_output(&w, end, scratch);
-    write_result_error(&w, run);
+    member_text(&w, "error", run_error(run, end));
+    if (end->names_round)
+        member_id(&w, "round", EXECUTION_ID_PREFIX, run_round(run));
     write_cause(&w, &run->extras);
     json_object_end(&w);
 }
@@ -183,7 +180,8 @@ void open_run_json(const struct open_run *run, int64_t clock_behind_ms, struct b
     write_attempts(&w, run, attempt_is_open(run));
     write_result_code(&w, run);
     write_reported(&w, &run->extras);
-    write_result_error(&w, run);
+    member_text(&w, "error", run_error(run, NULL));
+    member_id(&w, "round", EXECUTION_ID_PREFIX, run_round(run));
     write_cause(&w, &run->extras);
     json_object_end(&w);
 }

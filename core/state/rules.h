@@ -36,6 +36,7 @@ struct job_rules {
     int64_t tells;         /* a bit for each enum job_event */
     int64_t tells_repeats; /* 1: of each failure, not only of the first in a row */
     int64_t group_wait_ms; /* events that come within it form one message */
+    int64_t tells_output;  /* 1: messages have the last lines of output */
     struct bytes tells_of; /* tags that a job must have, "key=value"; empty: of every job */
 };
 bool job_rules_are_used(const struct job_rules *rules);
@@ -53,7 +54,7 @@ const char *disabled_reason_name(enum disabled_reason reason);
 /* Part of struct open_run. */
 struct run_extras {
     int64_t no_dependents; /* 1: its end starts no dependent run */
-    int64_t is_warned;     /* 1: running_too_long was told */
+    int64_t is_warned;     /* WARNED_...: running_too_long was reported */
     int64_t siblings;      /* `placement: all`: enum run_status of the slot's runs that have ended; 0: none */
     struct bytes locks;    /* texts: that it holds, from its assignment to the end of the attempt */
     struct bytes backfill; /* 16 bytes: id of the backfill that it belongs to */
@@ -65,7 +66,12 @@ struct run_extras {
     struct bytes reported_tail; /* level 3: the end of what came, if `reported` cannot hold it */
     int64_t ping_rid;           /* level 3: see struct ping */
     struct bytes link;          /* RUN_LINK_SIZE bytes: the span of the request that asked for the run */
+    /* Feature level 3: */
+    struct id round;     /* zero: the run begins its round */
+    int64_t round_flags; /* rounds.h; those that follow from the trigger are left out */
+    struct bytes alerts; /* of a notification: serials of the jobs that it is about, 8 bytes each */
 };
+enum { WARNED_AT_LEVEL_2 = 1, WARNED_AS_SLOW = 2 /* it counts in the job's row of `health` */ };
 enum { RUN_LINK_SIZE = 16 + 8 + 1 }; /* trace id, span id, flags of W3C trace context */
 bool run_extras_are_used(const struct run_extras *extras);
 
@@ -86,7 +92,14 @@ struct job_tally {
      * rid and ended a run, the newest first. */
     int64_t last_ping_slot_ms;
     int64_t ended_rids[ENDED_RIDS_KEPT];
+    /* Feature level 3, of a join: */
+    int64_t has_waited;                /* 1: the present collection has waited for a nearer run */
+    int64_t blocked_round, blocked_ms; /* the newest `round`, if the join was skipped in it, and for which time */
+    /* ... and of a job with dependents: the time of its newest round, and that round if it has no success in it */
+    int64_t newest_round_ms;
+    struct id broken_round;
 };
+void tally_empty_collection(struct job_tally *tally);
 void job_tally_encode(const struct job_tally *tally, struct buffer *out);
 must_use enum status job_tally_decode(struct bytes row, struct job_tally *ret, struct error *err);
 
@@ -141,10 +154,25 @@ struct link_key link_between(enum link_kind kind, uint64_t from, uint64_t to);  
 struct link_key link_named(enum link_kind kind, const char *name, uint64_t to); /* CALENDAR, NOTIFIER, VARIABLE */
 struct link_key link_ping(const char *key);                                     /* at most PING_KEY_MAX bytes */
 enum link_on { LINK_ON_SUCCESS = 1, LINK_ON_FAILED = 2, LINK_ON_ANY = 3 };
+/* How a job ended in a round. */
+struct step_end {
+    int64_t status, reason; /* enum run_status, PENDING: it has not; enum reason */
+    int64_t is_planned;     /* 1: SKIPPED by a calendar or by `on`, its own or that of a job above it */
+    int64_t culprit, cause; /* without a success: serial of the job at which the trouble began, and its reason */
+};
+/* The due time of a job after a given one, and the time between its due times. 0: it has none. */
+struct source_times {
+    int64_t next_ms, period_ms;
+};
 struct link_row {
     int64_t on;             /* PARENT: enum link_on; PING: a serial */
     int64_t round;          /* PARENT: that of job_tally in which the parent ended as asked */
     struct bytes execution; /* and its run */
+    /* Feature level 3, where any end is collected: members of its step (rounds.h), and the times of `source`. */
+    struct step_end end;
+    struct id of_round;
+    int64_t scheduled_ms, source;
+    struct source_times times;
 };
 void link_row_encode(const struct link_row *row, struct buffer *out);
 must_use enum status link_row_decode(struct bytes row, struct link_row *ret, struct error *err);
@@ -160,11 +188,14 @@ must_use enum status link_row_decode(struct bytes row, struct link_row *ret, str
     X(SILENT, "silent")                                                                                                \
     X(DEPENDENTS, "dependents") /* a parent ended: its dependents are to be looked at */                               \
     X(LAST, "last")             /* a job has had its last run, and is to be deleted */                                 \
-    X(START, "start")           /* all that a job depends on has ended as asked: it is to run */
+    X(START, "start")           /* all that a job depends on has ended as asked: it is to run */ \
+    X(HELD, "held") \
+    X(DELETED, "deleted") /* closes the alert of a job that is gone */
 #define X(symbol, text) EVENT_##symbol,
 enum job_event { EVENT_TABLE(X) EVENT_COUNT };
 #undef X
 const char *job_event_name(enum job_event kind);
+bool job_event_is_message(enum job_event kind); /* notifiers send it */
 struct event_key {
     uint8_t bytes[12];
 };
@@ -180,6 +211,12 @@ struct event_row {
     struct bytes executions;                        /* 16 bytes each: the run, or those that START a run */
     struct bytes told;                              /* texts: notifiers that have sent it */
     int64_t is_repeat;                              /* FAILED: 1: an earlier one since the newest success was told */
+    /* Feature level 3. DEPENDENTS and START name their step; START with a `reason` asks for a skipped run. */
+    struct id round;
+    int64_t source;     /* DEPENDENTS: as in struct step_row; `count` has the step's `results` */
+    struct id job;      /* of a message */
+    int64_t notifier;   /* serial of the one notifier that owes it; 0: it is for all */
+    struct bytes nodes; /* one text: those that failed (health.h) */
 };
 void event_row_encode(const struct event_row *row, struct buffer *out);
 must_use enum status event_row_decode(struct bytes row, struct event_row *ret, struct error *err);

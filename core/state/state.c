@@ -39,6 +39,9 @@ static const struct {
     [STATE_BACKFILLS] = {"backfills", 0},
     [STATE_AUDIT] = {"audit", CHRONOS_TABLE_SEQUENTIAL},
     [STATE_STRIKES] = {"strikes", CHRONOS_TABLE_SMALL_ROWS},
+    [STATE_HEALTH] = {"health", 0},
+    [STATE_ROUNDS] = {"rounds", 0},
+    [STATE_ALERTS] = {"alerts", 0},
 };
 
 static const char meta_format[] = "format";
@@ -396,6 +399,7 @@ static enum status new_state(struct store *store, bool may_found, struct state *
     buffer_init(&state->spec_row, ROW_BYTES_MAX);
     buffer_init(&state->event_row, ROW_BYTES_MAX);
     buffer_init(&state->context, ROW_BYTES_MAX);
+    buffer_init(&state->alerted, ROW_BYTES_MAX);
     buffer_init(&state->peeked_row, ROW_BYTES_MAX);
     buffer_init(&state->open_row, ROW_BYTES_MAX);
     enum status status = open_state(state, may_found, err);
@@ -428,6 +432,7 @@ void state_free(struct state *state)
     buffer_deinit(&state->spec_row);
     buffer_deinit(&state->event_row);
     buffer_deinit(&state->context);
+    buffer_deinit(&state->alerted);
     buffer_deinit(&state->peeked_row);
     buffer_deinit(&state->open_row);
     free(state->open_runs);

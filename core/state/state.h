@@ -7,6 +7,7 @@
 
 #include "plugin/store.h"
 #include "state/command.h"
+#include "state/rounds.h"
 
 struct state;
 
@@ -70,6 +71,9 @@ enum state_change_kind {
     CHANGE_BACKFILL, /* row of backfills */
     CHANGE_CLOCK,    /* `clock_behind_ms` */
     CHANGE_PLUGIN,   /* row of strikes of a plugin that is quarantined; gone: it is released */
+    /* Feature level 3 */
+    CHANGE_HEALTH, /* serial, `count` = its troubles, `row` = row of health alone; empty: no trouble */
+    CHANGE_ALERT,  /* key and row of alerts. The deletion of a notifier ends its alerts without such a change */
 };
 struct state_change {
     enum state_change_kind kind;
@@ -150,6 +154,12 @@ uint64_t state_executions_bytes(struct state_view *view);
 must_use enum status state_get_resource(struct state_view *view, enum resource_kind kind, const char *name,
                                         struct resource_row *ret, struct error *err);
 
+/* Feature level 3. Zeros where the job has no such row. */
+must_use enum status state_get_health(struct state_view *view, uint64_t serial, struct health_row *ret, struct error *err);
+must_use enum status state_get_tally(struct state_view *view, uint64_t serial, struct job_tally *ret, struct error *err);
+must_use enum status state_get_step(struct state_view *view, const struct id *round, uint64_t serial, struct step_row *ret,
+                                    struct error *err); /* NOT_FOUND */
+
 /* Crashes of the job's runs, or of the plugin. NOT_FOUND: none. */
 must_use enum status state_get_strikes(struct state_view *view, const struct strike_key *key, struct strike_row *ret,
                                        struct error *err);
@@ -212,6 +222,10 @@ enum state_table {
     STATE_BACKFILLS,
     STATE_AUDIT, /* audit.h */
     STATE_STRIKES,
+    /* Feature level 3 */
+    STATE_HEALTH,
+    STATE_ROUNDS,
+    STATE_ALERTS,
     STATE_TABLE_COUNT,
     STATE_TABLES_RELEASED = STATE_RESOURCES /* those of feature level 1 */
 };

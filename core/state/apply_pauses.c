@@ -1,0 +1,98 @@
+/* A pause covers jobs, not names: its list follows each rename and deletion. */
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/json.h"
+#include "state/rounds_internal.h"
+
+static bool replace_member(cJSON *object, const char *name, const char *text)
+{
+    cJSON *value = cJSON_CreateString(text);
+    if (value != NULL && cJSON_ReplaceItemInObjectCaseSensitive(object, name, value))
+        return true;
+    cJSON_Delete(value);
+    return false;
+}
+
+/* Stored times have one form, so they compare as texts. */
+static bool end_pause(cJSON *pause, int64_t wall_ms)
+{
+    static const char *const times[] = {"from", "until"};
+    char now[TIME_TEXT_SIZE];
+    bool is_done = true;
+    time_format(wall_ms, now);
+    for (size_t i = 0; i < sizeof times / sizeof times[0] && is_done; i++) {
+        const cJSON *time = cJSON_GetObjectItemCaseSensitive(pause, times[i]);
+        if (time != NULL && (!cJSON_IsString(time) || strcmp(time->valuestring, now) > 0))
+            is_done = replace_member(pause, times[i], now);
+    }
+    return is_done;
+}
+
+/* An empty list would mean all jobs, so the pause keeps the last name and ends. False: out of memory. */
+static bool edit_names(cJSON *pause, const char *before, const char *name, int64_t wall_ms, bool *ret_is_named)
+{
+    cJSON *jobs = cJSON_GetObjectItemCaseSensitive(pause, "jobs");
+    bool is_done = true;
+    for (cJSON *job = cJSON_IsArray(jobs) ? jobs->child : NULL, *next; job != NULL && is_done; job = next) {
+        next = job->next;
+        if (!cJSON_IsString(job) || strcmp(job->valuestring, before) != 0)
+            continue;
+        *ret_is_named = true;
+        if (name != NULL)
+            is_done = cJSON_SetValuestring(job, name) != NULL;
+        else if (jobs->child->next != NULL)
+            cJSON_Delete(cJSON_DetachItemViaPointer(jobs, job));
+        else
+            is_done = end_pause(pause, wall_ms);
+    }
+    return is_done;
+}
+
+/* `row` is borrowed from the store until the first write. */
+static enum status follow(struct apply *a, const struct resource_key *key, struct bytes row, const char *before,
+                          const char *name)
+{
+    const struct bytes at = {key->bytes, key->size};
+    struct buffer *document = &a->state->scratch;
+    struct resource_row resource;
+    cJSON *pause = NULL;
+    bool is_named = false;
+    if (memmem(row.data, row.size, before, strlen(before)) == NULL)
+        return STATUS_OK;
+    if (resource_row_decode(row, &resource, a->err) ||
+        json_parse(resource.document.data, resource.document.size, &pause, a->err))
+        return state_wrap_row(a->err, STATE_RESOURCES, at);
+    bool is_done = edit_names(pause, before, name, a->wall_ms, &is_named);
+    buffer_clear(document);
+    json_print(document, pause);
+    cJSON_Delete(pause);
+    if (!is_done || document->failed)
+        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for a pause");
+    if (!is_named)
+        return STATUS_OK;
+    resource.document = buffer_bytes(document);
+    resource_row_encode(&resource, apply_new_row(a));
+    enum status status = apply_publish(a, CHANGE_RESOURCE, at, buffer_bytes(&a->state->row));
+    return status ? status : apply_put_row(a, STATE_RESOURCES, at);
+}
+
+enum status pauses_follow_name(struct apply *a, const char *before, const char *name)
+{
+    struct resource_key at = resource_key(RESOURCE_PAUSE, "");
+    struct store_cursor cursor;
+    struct bytes key, row;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_RESOURCES], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table resources");
+    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
+        status = store_cursor_move(&cursor, op, (struct bytes){at.bytes, at.size}, &key, &row, a->err);
+        if (status || key.size > sizeof at.bytes || *(const uint8_t *)key.data != RESOURCE_PAUSE)
+            break;
+        memcpy(at.bytes, key.data, key.size);
+        at.size = key.size;
+        status = follow(a, &at, row, before, name);
+    }
+    store_cursor_close(&cursor);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
