@@ -91,7 +91,7 @@ static int64_t room_for(struct scheduler *s, const struct job *job, const struct
         job_is_paused(s, job->serial, now_ms, &ignored))
         return 0;
     if (job->concurrency != CONCURRENCY_ALLOW)
-        return job->active == 0 ? 1 : 0;
+        return job->active == 0 && row->active == 0 ? 1 : 0; /* `active` also counts rounds with steps left */
     if (demand_is_for_all(job->demand))
         return row->active == 0 ? 1 : 0;
     parallel = row->parallel - row->active;

@@ -1,6 +1,7 @@
 /* What runs need from a node, and the queues of runs that wait for one. */
 #include <assert.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -100,6 +101,16 @@ static const char *first_tag(const struct demand *demand)
 {
     const char *executor = executor_of(demand);
     return executor + strlen(executor) + 1;
+}
+
+void demand_describe(const struct demand *demand, char *out, size_t size)
+{
+    const char *end = demand->key + demand->key_size;
+    size_t used = (size_t)snprintf(out, size, "the executor \"%s\"", executor_of(demand));
+    for (const char *tag = first_tag(demand); tag < end && used < size; tag += strlen(tag) + 1)
+        used += (size_t)snprintf(out + used, size - used, " and the tag %s", tag);
+    if (demand->key[0] == PLACEMENT_LEADER && used < size)
+        (void)snprintf(out + used, size - used, " and is the leader");
 }
 
 struct demand *demand_of_run(struct scheduler *s, const struct job *job, const char *executor, const char *node)

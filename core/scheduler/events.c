@@ -18,9 +18,30 @@ static struct pending_event *find(const struct scheduler *s, const void *key)
     return map_get(&s->events, key, sizeof(struct event_key));
 }
 
+static enum status enlist(struct scheduler *s, struct pending_event *event)
+{
+    struct watched *job = watched_need(s, event->serial);
+    if (job == NULL)
+        return STATUS_NO_MEMORY;
+    event->earlier = job->last;
+    while (event->earlier != NULL && memcmp(&event->earlier->key, &event->key, sizeof event->key) > 0)
+        event->earlier = event->earlier->earlier;
+    event->later = event->earlier != NULL ? event->earlier->later : job->first;
+    *(event->earlier != NULL ? &event->earlier->later : &job->first) = event;
+    *(event->later != NULL ? &event->later->earlier : &job->last) = event;
+    return STATUS_OK;
+}
+
 static void forget(struct scheduler *s, const void *key)
 {
-    free(map_remove(&s->events, key, sizeof(struct event_key)));
+    struct pending_event *event = map_remove(&s->events, key, sizeof(struct event_key));
+    if (event != NULL && job_event_is_message(event->kind)) {
+        struct watched *job = watched_find(s, event->serial);
+        *(event->earlier != NULL ? &event->earlier->later : &job->first) = event->later;
+        *(event->later != NULL ? &event->later->earlier : &job->last) = event->earlier;
+        watched_changed(s, job);
+    }
+    free(event);
 }
 
 void events_clear(struct scheduler *s)
@@ -44,14 +65,17 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct even
                                     .at_ms = row->at_ms,
                                     .scheduled_ms = row->scheduled_ms,
                                     .count = row->count,
-                                    .in_flight = in_flight,
+                                    .source = (uint64_t)row->source,
+.notifier = (uint64_t)row->notifier,
+.is_of_round = !id_is_zero(&row->round),
+.in_flight = in_flight,
                                     .is_repeat = row->is_repeat != 0,
                                     .told = {event + 1, row->told.size}};
     memcpy(event->key.bytes, key.data, sizeof event->key.bytes);
     if (row->told.size > 0)
         memcpy(event + 1, row->told.data, row->told.size);
     if (map_put(&s->events, event->key.bytes, sizeof event->key.bytes, event, NULL) == STATUS_OK)
-        return STATUS_OK;
+        return job_event_is_message(event->kind) ? enlist(s, event) : STATUS_OK;
     free(event);
     return STATUS_NO_MEMORY;
 }
@@ -60,7 +84,7 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct even
 static void look_soon(struct scheduler *s, enum job_event kind)
 {
     enum { MANY = 1000, SPACING_MS = 100 };
-    if (kind >= EVENT_DEPENDENTS || s->events.count < MANY)
+    if (!job_event_is_message(kind) || s->events.count < MANY)
         s->events_ms = INT64_MIN;
     else if (s->events_ms > s->wall_ms + SPACING_MS)
         s->events_ms = s->wall_ms + SPACING_MS;
@@ -129,7 +153,9 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
             break; /* what is missing there is tried again: apply takes the events once */
         events[i]->in_flight = true;
     }
-    if (cause->trigger == TRIGGER_DEPENDENCY && job_is_paused(s, job->serial, now_ms, &ignored))
+    if (cause->trigger == TRIGGER_DEPENDENCY && events[0]->is_of_round && job_leaves_out(s, job, cause->scheduled_ms))
+        command.reason = REASON_CALENDAR;
+    else if (cause->trigger == TRIGGER_DEPENDENCY && job_is_paused(s, job->serial, now_ms, &ignored))
         command.reason = REASON_PAUSED;
     if (demand_is_for_all(job->demand))
         add_homes(s, job, &command, now_ms);
@@ -147,8 +173,24 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
 struct following {
     struct flight *flight;
     struct event_key keys[DECISIONS_PER_ENTRY_MAX];
+    struct source_times times[DECISIONS_PER_ENTRY_MAX];
     uint32_t count;
+    bool has_times;
 };
+
+/* The period is the shortest of some gaps, so that "on weekdays" counts as daily. */
+static struct source_times times_after(const struct job *source, int64_t at_ms)
+{
+    enum { GAPS = 4 };
+    struct source_times times = {.next_ms = 0};
+    if (source == NULL || source->schedule == NULL || !job_next_slot(source, at_ms, &at_ms))
+        return times;
+    times.next_ms = at_ms;
+    for (int64_t i = 0, next_ms; i < GAPS && job_next_slot(source, at_ms, &next_ms); i++, at_ms = next_ms)
+        if (times.period_ms == 0 || next_ms - at_ms < times.period_ms)
+            times.period_ms = next_ms - at_ms;
+    return times;
+}
 
 static bool follow(struct scheduler *s, struct following *following, struct pending_event *event)
 {
@@ -159,6 +201,8 @@ static bool follow(struct scheduler *s, struct following *following, struct pend
         following->flight = flight_begin(s, COMMAND_FOLLOW);
     if (following->flight == NULL || !flight_add(following->flight, (union flight_item){.execution = item}))
         return false;
+    following->times[following->count] = times_after(scheduler_job(s, event->source), event->scheduled_ms);
+    following->has_times |= following->times[following->count].next_ms != 0;
     following->keys[following->count++] = event->key;
     event->in_flight = true;
     return true;
@@ -168,9 +212,17 @@ static void flush(struct scheduler *s, struct following *following)
 {
     if (following->flight == NULL)
         return;
-    follow_encode(following->keys, following->count, &s->arena);
+    struct buffer bytes;
+    buffer_init(&bytes, ENTRY_SIZE_MAX); /* fields are added at the end of a whole command */
+    follow_encode(following->keys, following->count, &bytes);
+    if (following->has_times)
+        follow_add_times(&bytes, following->times, following->count);
+    buffer_append(&s->arena, bytes.data, bytes.size);
+    buffer_deinit(&bytes);
     flight_end(s, following->flight);
-    *following = (struct following){.flight = NULL};
+    following->flight = NULL;
+    following->count = 0;
+    following->has_times = false;
 }
 
 /* --- deletion after the last run --- */
@@ -197,6 +249,8 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
         return follow(s, following, event);
     if (event->kind == EVENT_START && has_rules && job->enabled) {
         struct caused_event item = {.key = event->key, .is_last = true};
+        if (job->schedule == NULL && job->rules->given.exclude.size + job->rules->given.only.size > 0)
+            return true; /* its calendars need the time zone for which the job is held */
         cause.events = &item;
         flush(s, following); /* one command is built at a time */
         return trigger_propose(s, job, &cause, &event, now_ms);
@@ -204,22 +258,25 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
     /* Whoever has edited the job since wants to keep it; one on which others depend stays, too. */
     if (event->kind == EVENT_LAST && has_rules && !job->enabled && job->version == event->count && !event->is_refused) {
         flush(s, following);
-        return job->active > 0 || delete_job(s, job, event);
+        const struct watched *watched = watched_find(s, job->serial); /* notifiers choose its events by its tags */
+        return job->active > 0 || (watched != NULL && watched->first != NULL) || delete_job(s, job, event);
     }
     return follow(s, following, event);
 }
 
 void events_propose(struct scheduler *s, int64_t now_ms)
 {
-    struct following following = {.flight = NULL};
+    struct following following; /* most turns use none of its items, so they are not cleared */
     struct pending_event *event;
     uint32_t cursor = 0;
     if (s->events_ms > now_ms)
         return;
+    following.flight = NULL;
+    following.count = 0;
+    following.has_times = false;
     s->events_ms = INT64_MAX; /* also without events: scheduler_next_ms would ask for another call at once */
     while ((event = map_next(&s->events, &cursor)) != NULL) {
-        bool is_message = event->kind < EVENT_DEPENDENTS;
-        if (event->in_flight || is_message || answer(s, &following, event, now_ms))
+        if (event->in_flight || job_event_is_message(event->kind) || answer(s, &following, event, now_ms))
             continue;
         s->events_ms = INT64_MIN; /* there was no room for more */
         break;

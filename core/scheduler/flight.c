@@ -95,6 +95,10 @@ static void release_item(struct scheduler *s, enum command_type type, const unio
     case COMMAND_JOB_DELETE:
         event_release(s, &item->execution);
         break;
+    case COMMAND_OWE:
+    case COMMAND_HOLD:
+        watched_release(s, item->serial);
+        break;
     case COMMAND_NOTE:
         note_release(s, &item->execution);
         break;

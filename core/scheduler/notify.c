@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/codec.h"
 #include "scheduler/scheduler_internal.h"
 
 static const char *short_name(const struct rules *notifier)
@@ -9,23 +10,37 @@ static const char *short_name(const struct rules *notifier)
     return notifier->name + sizeof NOTIFIER_PREFIX - 1;
 }
 
-static bool is_chosen(const struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
+bool notifier_chooses(const struct scheduler *s, const struct rules *notifier, uint64_t serial)
 {
-    const struct job *job = scheduler_job(s, event->serial);
+    const struct job *job = scheduler_job(s, serial);
     if (job != NULL && job->rules != NULL && texts_have(job->rules->given.notify, short_name(notifier)))
         return true;
     if (notifier->given.tells_of.size == 0)
         return true;
     return s->config.selects != NULL &&
-           s->config.selects(s->config.arg, event->serial, (struct bytes){NULL, 0}, notifier->given.tells_of);
+           s->config.selects(s->config.arg, serial, (struct bytes){NULL, 0}, notifier->given.tells_of);
 }
 
+/* Events that waited behind a message that was given up are outdated: the notifier owes the present state instead. */
 static bool wants(struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
 {
+    const struct alert *alert = alert_find(watched_find(s, event->serial), notifier->job->serial);
     int64_t ignored;
-    return notifier->job->enabled && (notifier->given.tells >> event->kind & 1) != 0 &&
-           (!event->is_repeat || notifier->given.tells_repeats != 0) && !texts_have(event->told, notifier->name) &&
-           !job_is_paused(s, event->serial, event->at_ms, &ignored) && is_chosen(s, notifier, event);
+    if (!notifier->job->enabled || texts_have(event->told, notifier->name) ||
+        (alert != NULL && (int64_t)load_be64(event->key.bytes) < alert->given_up.index))
+        return false;
+    if (event->notifier != 0)
+        return event->notifier == notifier->job->serial;
+    return (notifier->given.tells >> event->kind & 1) != 0 && (!event->is_repeat || notifier->given.tells_repeats != 0) &&
+           !job_is_paused(s, event->serial, event->at_ms, &ignored) && notifier_chooses(s, notifier, event->serial);
+}
+
+bool notifier_has_events(struct scheduler *s, const struct rules *notifier, const struct watched *watched)
+{
+    const struct pending_event *event = watched->last;
+    while (event != NULL && !wants(s, notifier, event))
+        event = event->earlier;
+    return event != NULL;
 }
 
 static bool somebody_else_wants(struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
@@ -50,18 +65,39 @@ static int64_t due_of(const struct rules *notifier, const struct pending_event *
     return event->at_ms > now_ms + wait_ms ? now_ms : event->at_ms + wait_ms;
 }
 
+/* In their order, up to one that is in a command: no event overtakes an earlier one of its job. */
+static void gather_of_job(struct scheduler *s, const struct rules *notifier, struct pending_event *event, uint32_t most,
+                          struct message *message, int64_t now_ms)
+{
+    for (; event != NULL && message->count < most; event = event->later) {
+        if (!wants(s, notifier, event))
+            continue;
+        if (event->in_flight)
+            return;
+        int64_t due_ms = due_of(notifier, event, now_ms);
+        message->due_ms = due_ms < message->due_ms ? due_ms : message->due_ms;
+        message->events[message->count++] = event;
+    }
+}
+
+/* At level 3 a message lists all its events, because each of them opens or closes an alert. */
 static void gather(struct scheduler *s, const struct rules *notifier, struct message *ret, int64_t now_ms)
 {
+    const uint32_t most = s->now.feature_level >= LEVEL_ROUNDS ? EVENTS_LISTED_MAX : DECISIONS_PER_ENTRY_MAX;
     struct pending_event *event;
     uint32_t cursor = 0;
     ret->count = 0;
     ret->due_ms = INT64_MAX;
-    while ((event = map_next(&s->events, &cursor)) != NULL && ret->count < DECISIONS_PER_ENTRY_MAX) {
-        if (event->in_flight || event->kind >= EVENT_DEPENDENTS || !wants(s, notifier, event))
+    while ((event = map_next(&s->events, &cursor)) != NULL && ret->count < most) {
+        if (!job_event_is_message(event->kind) || event->earlier != NULL)
             continue;
-        int64_t due_ms = due_of(notifier, event, now_ms);
-        ret->due_ms = due_ms < ret->due_ms ? due_ms : ret->due_ms;
-        ret->events[ret->count++] = event;
+        const struct alert *alert = alert_find(watched_find(s, event->serial), notifier->job->serial);
+        bool is_alone = alert != NULL && alert->given_up.is_alone;
+        if ((alert != NULL && alert->is_sending) || (is_alone && ret->count > 0))
+            continue;
+        gather_of_job(s, notifier, event, most, ret, now_ms);
+        if (is_alone && ret->count > 0)
+            return;
     }
 }
 
@@ -92,7 +128,7 @@ static void forget_unwanted(struct scheduler *s)
     uint32_t cursor = 0, count = 0;
     while ((event = map_next(&s->events, &cursor)) != NULL && count < DECISIONS_PER_ENTRY_MAX) {
         struct id item = {{0}};
-        if (event->in_flight || event->kind >= EVENT_DEPENDENTS || somebody_else_wants(s, NULL, event))
+        if (event->in_flight || !job_event_is_message(event->kind) || somebody_else_wants(s, NULL, event))
             continue;
         if (flight == NULL)
             flight = flight_begin(s, COMMAND_FOLLOW);

@@ -304,6 +304,7 @@ void pauses_follow(struct scheduler *s, int64_t now_ms)
     }
     runs_follow_pauses(s);
     timers_follow_pauses(s);
+    watched_all_changed(s);
 }
 
 uint32_t scheduler_pauses(const struct scheduler *s, int64_t now_ms, struct scheduler_pause *out, uint32_t most)
@@ -342,6 +343,16 @@ enum reason job_refuses(struct scheduler *s, struct job *job, int64_t at_ms, int
     int refused = calendar_rules_refuse(calendars, schedule_zone(job->schedule), at_ms, &until_ms);
     *ret_until_ms = until_ms < *ret_until_ms ? until_ms : *ret_until_ms;
     return refused < 0 ? REASON_NONE : REASON_CALENDAR;
+}
+
+bool job_leaves_out(struct scheduler *s, struct job *job, int64_t at_ms)
+{
+    const struct job_rules *given = &job->rules->given;
+    int64_t ignored;
+    if (at_ms < given->start_ms || (given->end_ms > 0 && at_ms >= given->end_ms))
+        return true;
+    return given->exclude.size + given->only.size > 0 &&
+           calendar_rules_refuse(calendars_of(s, job->rules), schedule_zone(job->schedule), at_ms, &ignored) >= 0;
 }
 
 bool job_next_allowed(struct scheduler *s, const struct job *job, int64_t from_ms, int64_t *ret_ms)
@@ -416,6 +427,8 @@ enum status resource_changed(struct scheduler *s, struct bytes change)
     enum status status = STATUS_OK;
     if (!resource_key_read(key, &kind, name))
         return STATUS_CORRUPT;
+    if (kind == RESOURCE_VARIABLE)
+        watched_all_changed(s); /* it may have a key again */
     if (kind != RESOURCE_CALENDAR && kind != RESOURCE_LOCK && kind != RESOURCE_PAUSE)
         return STATUS_OK;
     if (row.size == 0)

@@ -17,7 +17,7 @@ static struct bytes move_texts(char **at, struct bytes texts)
 static enum status copy_rules(struct rules *rules, const struct job_rules *given)
 {
     size_t size =
-        given->exclude.size + given->only.size + given->locks.size + given->notify.size + given->tells_of.size;
+        given->exclude.size + given->only.size + given->locks.size + given->notify.size + given->tells_of.size + given->variables.size;
     char *texts = malloc(size > 0 ? size : 1), *at = texts;
     if (texts == NULL)
         return STATUS_NO_MEMORY;
@@ -29,6 +29,7 @@ static enum status copy_rules(struct rules *rules, const struct job_rules *given
     rules->given.locks = move_texts(&at, given->locks);
     rules->given.notify = move_texts(&at, given->notify);
     rules->given.tells_of = move_texts(&at, given->tells_of);
+    rules->given.variables = move_texts(&at, given->variables);
     rules->given.ping_key = (struct bytes){NULL, 0}; /* a secret that the scheduler does not need */
     rules->calendars_version = 0;
     return STATUS_OK;
@@ -41,6 +42,11 @@ static void leave_notifiers(struct scheduler *s, const struct rules *rules)
         at = &(*at)->next_notifier;
     if (*at != NULL)
         *at = rules->next_notifier;
+}
+
+bool job_is_notifier(const struct job *job)
+{
+    return job != NULL && job->rules != NULL && job->rules->given.tells != 0;
 }
 
 void rules_free(struct scheduler *s, struct job *job)
@@ -82,6 +88,7 @@ enum status rules_set(struct scheduler *s, struct job *job, const struct job_spe
     if (spec->rules.tells != 0) {
         rules->next_notifier = s->notifiers;
         s->notifiers = rules;
+        watched_all_changed(s);
     }
     return STATUS_OK;
 }

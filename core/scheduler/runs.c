@@ -350,7 +350,7 @@ static bool cancel_replaced(struct scheduler *s, struct job *job, int node)
     struct flight *flight = NULL;
     for (struct run *run = job->runs; run != NULL && count < DECISIONS_PER_ENTRY_MAX; run = run->job_next) {
         if (run->phase == PHASE_WAITING || run->in_flight || run->cancel != REASON_NONE ||
-            !run_shares_turn(run, node) || run->trigger == TRIGGER_BACKFILL) /* due slots wait for it */
+            !run_shares_turn(run, node) || run->keeps_turn) /* due slots wait for it */
             continue;
         if (flight == NULL)
             flight = flight_begin(s, COMMAND_CANCEL);
@@ -417,11 +417,19 @@ bool run_is_blocked(const struct run *run)
     return run->job != NULL && is_busy(run->job, run->pinned ? run->node : -1);
 }
 
+static bool has_replacement(const struct job *job, int node)
+{
+    for (const struct run *run = job->runs; run != NULL; run = run->job_next)
+        if (is_of(run, node) && !run->keeps_turn)
+            return true;
+    return false;
+}
+
 static bool attend(struct scheduler *s, struct assigning *assigning, struct job *job, int node)
 {
     if (!is_busy(job, node))
         return release_waiting(s, assigning, job, node);
-    if (job->concurrency != CONCURRENCY_REPLACE)
+    if (job->concurrency != CONCURRENCY_REPLACE || !has_replacement(job, node))
         return true;
     flush_assignments(s, assigning); /* only one command can be built at a time */
     return cancel_replaced(s, job, node);

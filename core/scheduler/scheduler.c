@@ -70,6 +70,11 @@ static void stop_walk(struct scheduler *s, const struct job *job)
         s->walk.job = NULL;
 }
 
+int64_t scheduler_wait_ms(const struct scheduler *s, int64_t ms)
+{
+    return s->config.wait_divisor > 0 ? ms / s->config.wait_divisor : ms;
+}
+
 /* --- jobs --- */
 
 static void release(struct scheduler *s, struct job *job)
@@ -139,6 +144,7 @@ static void set_mark(struct scheduler *s, struct job *job, const struct job_mark
         must_be(pass_note(s, job));
     job->mark_ms = marks->mark_ms;
     job->last_run_ms = marks->last_run_ms;
+    job->disabled_itself = (marks->flags & MARKS_DISABLED_ITSELF) != 0;
     if (marks->active < job->active && job->rules != NULL && s->events.count > 0)
         s->events_ms = INT64_MIN; /* an event may have waited for the end of its runs */
     job->active = marks->active;
@@ -186,6 +192,7 @@ static enum status put_job(struct scheduler *s, uint64_t serial, struct bytes ro
     job->next_ms = 0; /* computed again */
     set_mark(s, job, marks);
     s->events_ms = INT64_MIN; /* which events are wanted may have changed */
+    hold_watch(s, job);
     if (is_edited)
         pass_forget(s, job); /* the new schedule has other slots */
     return STATUS_OK;
@@ -202,6 +209,10 @@ static void free_job(struct scheduler *s, struct job *job)
         run->job = NULL;
         run->job_next = run->job_previous = NULL;
     }
+    if (job_is_notifier(job))
+        alerts_forget(s, job->serial);
+    watched_changed(s, watched_find(s, job->serial));
+    s->holds.cursor -= s->holds.cursor % JOB_BLOCK_SIZE + (s->holds.cursor >= JOB_BLOCK_SIZE ? JOB_BLOCK_SIZE : 0); /* a block may go */
     demand_release(s, job->demand);
     rules_free(s, job);
     schedule_pool_release(&s->schedules, job->schedule);
@@ -224,6 +235,7 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
     run->node = -1;
     run->job = scheduler_job(s, row->serial);
     run->pinned = row->pinned;
+    run->keeps_turn = row->trigger == TRIGGER_BACKFILL || run_keeps_turn(row);
     run->demand = demand_of_run(s, run->job, row->executor, run->pinned ? row->node : "");
     if (run->demand == NULL ||
         map_put(&s->runs, run->execution.bytes, sizeof run->execution.bytes, run, NULL) != STATUS_OK) {
@@ -335,6 +347,12 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
     case CHANGE_EVENT:
         must_be(event_changed(s, change->row));
         break;
+    case CHANGE_HEALTH:
+        must_be(health_changed(s, change->serial, change->row));
+        break;
+    case CHANGE_ALERT:
+        must_be(alert_changed(s, change->row));
+        break;
     case CHANGE_BACKFILL:
         must_be(backfill_changed(s, change->row));
         break;
@@ -423,6 +441,7 @@ static void drop_rows(struct scheduler *s)
     heap_deinit(&s->warnings);
     heap_deinit(&s->silences);
     ruled_clear(s);
+    watched_clear(s);
     while ((run = map_next(&s->runs, &cursor)) != NULL)
         free(run);
     for (cursor = 0; (held = map_next(&s->held, &cursor)) != NULL;)
@@ -455,6 +474,9 @@ static void init_rows(struct scheduler *s)
     heap_init(&s->expiries);
     heap_init(&s->warnings);
     heap_init(&s->silences);
+    heap_init(&s->looks);
+    map_init(&s->watched);
+    s->holds = (struct holds){.next_ms = INT64_MAX};
     demands_init(s);
     map_init(&s->events);
     map_init(&s->backfills);
@@ -512,6 +534,18 @@ static bool load_tally(void *arg, struct bytes key, struct bytes row)
     return loading->status == STATUS_OK;
 }
 
+static bool load_health(void *arg, struct bytes key, struct bytes row)
+{
+    struct loading *loading = arg;
+    loading->status = health_changed(loading->s, load_be64(key.data), row);
+    return loading->status == STATUS_OK;
+}
+
+static bool load_alert(void *arg, struct bytes key, struct bytes row)
+{
+    return load_keyed(arg, key, row, alert_changed);
+}
+
 enum status scheduler_load(struct scheduler *s, struct state_view *view, struct error *err)
 {
     static const struct {
@@ -519,7 +553,7 @@ enum status scheduler_load(struct scheduler *s, struct state_view *view, struct 
         state_walk walk;
     } steps[] = {{STATE_NODES, load_node},   {STATE_RESOURCES, load_resource}, {STATE_SCHED, load_job},
                  {STATE_MARKS, load_marks},  {STATE_TALLIES, load_tally},      {STATE_OPEN, load_run},
-                 {STATE_EVENTS, load_event}, {STATE_BACKFILLS, load_backfill}};
+                 {STATE_EVENTS, load_event}, {STATE_BACKFILLS, load_backfill}, {STATE_HEALTH, load_health}, {STATE_ALERTS, load_alert}};
     struct loading loading = {.s = s, .err = err, .status = STATUS_OK};
     clear(s);
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
@@ -607,6 +641,7 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_slots,
     runs_propose(s, now_ms);
     events_propose(s, now_ms);
     notes_propose(s, now_ms);
+    watched_propose(s, now_ms);
     backfills_propose(s, now_ms);
     if (decide_slots) {
         rewinds_propose(s, now_ms);
@@ -642,6 +677,8 @@ static int64_t next_of_rules(const struct scheduler *s)
 {
     const struct heap_node *warning = heap_peek(&s->warnings), *silence = heap_peek(&s->silences);
     int64_t next = s->events_ms < s->pauses_ms ? s->events_ms : s->pauses_ms;
+    if (watched_next_ms(s) < next)
+        next = watched_next_ms(s);
     if (warning != NULL && warning->key < next)
         next = warning->key;
     return silence != NULL && silence->key - s->now.stamp_ahead_ms < next ? silence->key - s->now.stamp_ahead_ms : next;

@@ -27,6 +27,10 @@ struct scheduler_config {
      * chooses jobs applies to any. */
     bool (*selects)(void *arg, uint64_t serial, struct bytes names, struct bytes tags);
     void *arg;
+    /* Whether this node lacks the key of one of the variables (texts); then it writes `why`. NULL: it never does. */
+    bool (*lacks_key)(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZE]);
+    void *key_arg;
+    uint32_t wait_divisor; /* for tests: shortens ALERT_RETRY_MS and HOLD_AFTER_MS; 0: it does not */
 };
 
 /* A command to propose. The caller passes its `token` to scheduler_result exactly once, whatever the result. */
@@ -43,6 +47,7 @@ void scheduler_free(struct scheduler *scheduler);
  * decides nothing, and scheduler_job_held has the reason. */
 must_use enum status scheduler_load(struct scheduler *scheduler, struct state_view *view, struct error *err);
 void scheduler_change(struct scheduler *scheduler, const struct state_change *change);
+void scheduler_keys_changed(struct scheduler *scheduler); /* `lacks_key` may have other answers */
 /* Leadership begins, with no command in flight, or ends. */
 void scheduler_lead(struct scheduler *scheduler, bool leading);
 

@@ -8,6 +8,8 @@
 #include "base/map.h"
 #include "schedule/calendar.h"
 #include "scheduler/scheduler.h"
+#include "state/alerts.h"
+#include "state/level.h"
 #include "state/members.h"
 
 struct run;
@@ -53,6 +55,7 @@ struct job {
     bool enabled : 1, in_flight : 1, deleted : 1;
     bool in_attention : 1;     /* has waiting runs to release, or replaced ones to cancel */
     bool is_held : 1;          /* scheduler.held has the reason */
+    bool disabled_itself : 1;  /* MARKS_DISABLED_ITSELF */
     bool has_passed : 1;       /* scheduler.passes has its old mark */
     bool start_is_awaited : 1; /* runs of it in scheduler.retries wait until a node has started another one */
 };
@@ -121,6 +124,7 @@ struct run {
     bool in_flight;
     uint8_t reason;
     bool is_warned; /* as in open_run */
+    bool keeps_turn; /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
     bool is_ruled;  /* has a struct ruled_run */
 };
 
@@ -157,6 +161,7 @@ struct node {
     bool is_watched; /* heard_ms is valid */
     /* monotonic: time of this session's newest answered beat, or since when the leader waits for one */
     int64_t heard_ms;
+    int64_t lost_ms; /* wall clock since when it is NODE_LOST; 0: it is not */
     int64_t lease_ms;                          /* 0: it does not end */
     uint64_t placed;                           /* number of its newest run, to compare nodes; 0: it never got one */
     uint32_t capacity, active, active_catchup; /* attempts of this session, including those in commands in flight */
@@ -199,6 +204,15 @@ struct walk {
     /* After `dropped` has counted GAP_COUNT_MAX slots, the walk leaps: where counting ended, how far before the
      * first slot that is not missed it continues (0: no leap), and where that was. */
     int64_t counted_ms, reach_ms, landed_ms;
+};
+
+/* holds.c: the nodes as the leader saw them last, as bits, and its scan of all jobs after they changed. */
+struct holds {
+    uint64_t nodes_version;
+    uint32_t known, answering, long_lost;
+    int64_t next_ms; /* when a further node is lost for long */
+    uint32_t cursor;
+    bool is_scanning;
 };
 
 struct scheduler {
@@ -263,6 +277,10 @@ struct scheduler {
     /* outage.c */
     uint32_t awaited; /* runs that wait for a ping */
     bool must_extend; /* some may wait for less than their extended_ms */
+    /* watch.c, holds.c */
+    struct map watched; /* by serial */
+    struct heap looks;
+    struct holds holds;
     /* Retention. */
     bool sweeping, sweep_in_flight;
     struct id sweep_from;
@@ -280,8 +298,10 @@ struct run *scheduler_find_run(const struct scheduler *s, const struct id *execu
 void scheduler_queue_job(struct scheduler *s, struct job *job);
 void scheduler_dequeue_job(struct scheduler *s, struct job *job);
 void scheduler_attend(struct scheduler *s, struct job *job); /* checks the job's waiting runs at the next call */
+int64_t scheduler_wait_ms(const struct scheduler *s, int64_t ms); /* by wait_divisor */
 
 /* rules.c */
+bool job_is_notifier(const struct job *job); /* accepts NULL */
 must_use enum status rules_set(struct scheduler *s, struct job *job, const struct job_spec *spec);
 void rules_free(struct scheduler *s, struct job *job);
 bool rules_next_slot(const struct job *job, int64_t from_ms, int64_t *ret_ms);
@@ -312,6 +332,8 @@ void resources_rezone(struct scheduler *s, const struct zone *before, const stru
 bool job_is_filtered(const struct scheduler *s, const struct job *job);
 /* PAUSED, CALENDAR or NONE; the answer holds until *ret_until_ms. */
 enum reason job_refuses(struct scheduler *s, struct job *job, int64_t at_ms, int64_t *ret_until_ms);
+/* Whether a calendar, start_at or end_at leaves the time out. The job has a schedule. */
+bool job_leaves_out(struct scheduler *s, struct job *job, int64_t at_ms);
 bool job_is_paused(struct scheduler *s, uint64_t serial, int64_t at_ms, int64_t *ret_until_ms);
 int64_t job_paused_ms(struct scheduler *s, uint64_t serial, int64_t from_ms, int64_t to_ms); /* how long of that time */
 void pauses_follow(struct scheduler *s, int64_t now_ms);      /* one may have begun or ended */
@@ -350,7 +372,9 @@ struct pending_event {
     enum job_event kind;
     uint64_t serial;
     int64_t at_ms, scheduled_ms, count;
-    bool in_flight, is_refused, is_repeat;
+    uint64_t source, notifier; /* as in event_row */
+    bool in_flight, is_refused, is_repeat, is_of_round;
+    struct pending_event *earlier, *later; /* of a message: in the list of its job */
     struct bytes told; /* behind the struct */
 };
 /* A run of the job for these events. False: no command can be begun now. */
@@ -359,6 +383,64 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
 
 /* notify.c */
 void messages_propose(struct scheduler *s, int64_t now_ms);
+bool notifier_chooses(const struct scheduler *s, const struct rules *notifier, uint64_t serial);
+struct watched;
+bool notifier_has_events(struct scheduler *s, const struct rules *notifier, const struct watched *watched); /* to send */
+
+/* watch.c */
+struct watched {
+    uint64_t serial;  /* the job may be deleted */
+    int64_t troubles; /* as in health_row */
+    uint64_t hold;    /* hold_hash of the reason in that row */
+    struct alert *alerts;
+    struct pending_event *first, *last; /* messages, in the order of their keys */
+    struct heap_node look;              /* key: when the leader looks at it next */
+    uint32_t in_flight;                 /* items of commands */
+};
+struct watched *watched_find(const struct scheduler *s, uint64_t serial); /* NULL: none */
+struct watched *watched_need(struct scheduler *s, uint64_t serial);       /* makes one; NULL: no memory */
+void watched_look_at(struct scheduler *s, struct watched *watched, int64_t at_ms); /* or earlier; accepts NULL */
+void watched_changed(struct scheduler *s, struct watched *watched); /* frees it if nothing is left; accepts NULL */
+void watched_all_changed(struct scheduler *s);
+void watched_clear(struct scheduler *s);
+must_use enum status health_changed(struct scheduler *s, uint64_t serial, struct bytes row);
+/* Begins a command with an item for each of the jobs. NULL: there are none, or they are looked at again later. */
+struct flight *watched_flight(struct scheduler *s, enum command_type type, struct watched *const *jobs, uint32_t count);
+void watched_release(struct scheduler *s, uint64_t serial);
+void watched_propose(struct scheduler *s, int64_t now_ms);
+int64_t watched_next_ms(const struct scheduler *s);
+
+/* alerts.c */
+struct alert {
+    struct alert *next; /* of the same job */
+    uint64_t notifier;
+    struct alert_state delivered;
+    struct alert_given_up given_up;
+    bool is_sending;
+};
+struct alert *alert_find(const struct watched *watched, uint64_t notifier); /* accepts NULL; NULL: none */
+void alert_remove(struct watched *watched, uint64_t notifier);
+void alerts_forget(struct scheduler *s, uint64_t notifier);
+must_use enum status alert_changed(struct scheduler *s, struct bytes change);
+struct owing {
+    uint32_t count;
+    struct owed items[DECISIONS_PER_ENTRY_MAX];
+    struct watched *jobs[DECISIONS_PER_ENTRY_MAX];
+};
+void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owing, int64_t now_ms); /* NOTIFIERS_MAX items */
+void alerts_propose(struct scheduler *s, const struct owing *owing);
+
+/* holds.c */
+struct holding {
+    uint32_t count;
+    struct hold items[HOLDS_PER_ENTRY_MAX];
+    struct watched *jobs[HOLDS_PER_ENTRY_MAX];
+};
+uint64_t hold_hash(const char *why); /* 0 for "" */
+void hold_watch(struct scheduler *s, const struct job *job); /* the job has changed */
+bool hold_look(struct scheduler *s, struct watched *watched, struct holding *holding); /* true: it has added an item */
+void holds_propose(struct scheduler *s, const struct holding *holding);
+void holds_follow_nodes(struct scheduler *s, int64_t now_ms);
 
 /* timers.c: running_too_long, silent */
 void timers_of_job_changed(struct scheduler *s, const struct job *job);
@@ -406,6 +488,7 @@ struct demand *demand_of_job(struct scheduler *s, const struct job_spec *spec);
 /* As demand_of_job; job NULL: deleted. */
 struct demand *demand_of_run(struct scheduler *s, const struct job *job, const char *executor, const char *node);
 bool demand_is_for_all(const struct demand *demand);
+void demand_describe(const struct demand *demand, char *out, size_t size); /* the executor "shell" and the tag gpu=yes */
 /* From now on the run only needs that node. */
 must_use enum status run_pin(struct scheduler *s, struct run *run, const char *node);
 void demand_release(struct scheduler *s, struct demand *demand); /* accepts NULL */

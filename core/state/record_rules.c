@@ -120,6 +120,13 @@ bool job_event_is_message(enum job_event kind)
     return kind != EVENT_DEPENDENTS && kind != EVENT_LAST && kind != EVENT_START;
 }
 
+int64_t notifier_events(const struct job_rules *rules)
+{
+    const int64_t of_level_2 = (1 << (EVENT_SILENT + 1)) - (1 << EVENT_FAILED);
+    int64_t events = (rules->tells & ~(1 << EVENT_DELETED)) | (rules->tells == of_level_2 ? 1 << EVENT_HELD : 0);
+    return events | ((events >> EVENT_RECOVERED & 1) != 0 ? 1 << EVENT_DELETED : 0);
+}
+
 void tally_empty_collection(struct job_tally *tally)
 {
     tally->round++;

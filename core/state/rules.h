@@ -40,6 +40,9 @@ struct job_rules {
     struct bytes tells_of; /* tags that a job must have, "key=value"; empty: of every job */
 };
 bool job_rules_are_used(const struct job_rules *rules);
+/* `tells`, completed for level 3: `recovered` brings `deleted`. A notifier of level 2, which lacks the bit of `deleted`,
+ * gets `held` if it has all events of that level. */
+int64_t notifier_events(const struct job_rules *rules);
 
 /* Why a job is disabled. */
 #define DISABLED_TABLE(X)                                                                                              \
