@@ -165,7 +165,9 @@ class Finished(FilesCase):
             with self.subTest(change):
                 self.assertEqual(self.node.put(f"{JOBS}/once?dry_run=true", {**once, **change}).json["enabled"], enabled)
         self.assertIn("stays disabled (max_runs)", self.run_file("apply", {**once, "description": "new"})[1])
-        self.assertEqual([self.job("once")[key] for key in ("description", "enabled")], ["new", False])
+        self.assertEqual([self.job("once")[key] for key in ("description", "disabled_reason")], ["new", "max_runs"])
+        self.assertIn("unchanged", self.run_file("apply", {**once, "description": "new"})[0])
+        self.assertEqual(self.node.patch(f"{JOBS}/once", {"name": "renamed"}).json["disabled_reason"], "max_runs")
 
     def test_a_fix_starts_a_job_that_failed(self):
         broken = job("broken", command="false", disable_on_failure=1, retry_policy={"max_attempts": 1})
