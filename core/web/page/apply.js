@@ -79,6 +79,9 @@ export async function plan(items) {
     again.forEach((job) => tried.set(job.name, job));
     (await importJobs(again, "on_conflict=replace&dry_run=true")).forEach((one, name) => results.set(name, one));
   }
+  // The import knows the new jobs of the file; the trial of a single job does not.
+  const created = new Set(jobs.map(({name}) => name).filter((name) => results.get(name)?.result === "created"));
+  tried.forEach((job, name) => tried.set(name, without(job, created)));
   const planned = jobs.map((json) => ({list: "jobs", json, tried: tried.get(json.name), ...results.get(json.name)}));
   return [...shared, ...(await Promise.all(planned.map(addBefore)))];
 }
