@@ -117,6 +117,7 @@ static const struct flag diff_flags[] = {FILES, END};
 
 static const struct flag export_flags[] = {
     {"file", 'f', FLAG_TEXT, "FILE", "file to write (default: standard output)"},
+    {"ping-urls", 0, FLAG_SWITCH, NULL, "keep the secret URL of each job with ping, for its senders"},
     JOB_FILTERS,
     END,
 };

@@ -241,6 +241,19 @@ class RoundTrip(FilesCase):
 class Pings(FilesCase):
     PINGED = {"name": "pinged", "schedule": "0 2 1 1 *", "ping": {"grace": "5m"}}
 
+    def test_an_export_keeps_urls(self):
+        url = self.node.create(**self.PINGED)["ping_url"]
+        text, rest_text = self.out("job", "export", "--ping-urls"), self.rest_export()
+        for restore in (lambda: self.run_file("import", text, "--dry-run") + self.run_file("import", text),
+                        lambda: self.run_file("apply", text)[1], lambda: self.rest_import(rest_text)):
+            self.clear()
+            self.assertNotRegex(str(restore()), "ping.URL|ping_url")
+            self.assertEqual(self.out("job", "export", "--ping-urls"), text)
+            self.assertEqual(self.node.post(url).status, 200)
+        copy = self.rest_import([{**self.PINGED, "name": "copy", "ping_url": url}])["copy"]
+        self.assertNotEqual(copy["ping_url"], url)
+        self.assertIn("with a new ping URL", self.run_file("import", {**self.PINGED, "name": "third", "ping_url": url})[0])
+
     def test_an_import_lists_new_urls(self):
         url = self.node.create(**self.PINGED)["ping_url"]
         text, err = self.ctl("job", "export")
