@@ -36,6 +36,7 @@ parameters:
     limit: integer 1..PAGE_MAX - size of the page; default 100
     cursor: text 1.. - next_cursor of the page before
     dry_run: boolean - true checks the request and stores nothing
+    allow_past: boolean - true accepts a job whose times are over, as an import does
     fields: text - only these fields, with commas between them
   header:
     If-Match: text matching ^(\*|"[0-9]+")$ - ETag of the version that the request is for
@@ -208,7 +209,7 @@ routes:
   POST /api/v1/jobs:
     id: createJob
     summary: Create a job
-    takes: dry_run Idempotency-Key
+    takes: dry_run allow_past Idempotency-Key
     body: NewJob
     "200": Job - with dry_run
     "201": Job
@@ -245,7 +246,7 @@ routes:
   PUT /api/v1/jobs/{job}:
     id: putJob
     summary: Replace a job; with If-None-Match, create it
-    takes: dry_run If-Match If-None-Match
+    takes: dry_run allow_past If-Match If-None-Match
     body: NewJob
     "200": Job
     "201": Job
