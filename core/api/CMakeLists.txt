@@ -10,14 +10,15 @@ chronos_module(api
     web_page.c health.c debug.c ping.c cluster.c cluster_nodes.c cluster_snapshot.c cluster_snapshot_file.c metrics.c metrics_page.c job_metrics.c executors.c executor_try.c quarantine.c schedules.c
     audit.c audit_action.c audit_entry.c request_origin.c refusals.c
     edit_driver.c edit_request.c edit_queue.c edit_command.c edit_answer.c
-    run_history.c attention.c attention_scan.c attention_list.c job_overview.c all_tags.c timeline.c minutes.c due_runs.c
+    run_history.c job_health.c job_join.c lock_users.c explain_steps.c explain_runs.c
+    attention.c attention_scan.c attention_list.c job_overview.c all_tags.c timeline.c minutes.c due_runs.c
     events.c event_filter.c event_ring.c event_text.c json_members.c
     executions.c executions_list.c execution_output.c output_read.c output_lines.c output_follow.c jobs.c jobs_list.c jobs_export.c jobs_import.c inner.c passes.c upcoming.c versions.c backfill.c explain.c explain_verdict.c timetable.c
     job_document.c job_present.c job_version.c job_replay.c job_patch.c job_overrides.c job_fields.c job_schedule.c job_tags.c job_rules.c
     job_audit.c job_filter.c job_record.c job_names.c job_catalog.c job_index.c job_order.c run_member.c run_csv.c job_links.c job_lookup.c job_rights.c job_scope.c job_warnings.c
     job_config_warnings.c job_finished.c job_ping.c import_order.c
     resources.c resource_read.c resource_rows.c resource_change.c resource_document.c resource_users.c
-    notifiers.c notifier_document.c tokens.c token_table.c
+    notifiers.c notifier_health.c notifier_document.c tokens.c token_table.c
     variables.c job_variables.c
     people.c passwords.c sessions.c session_begin.c session_oidc.c session_table.c provider_calls.c
     job_short.c job_table.c job_advice.c masks.c

@@ -220,6 +220,14 @@ static bool look_again(struct api *api, const struct http_request *request)
     return is_read && !api->is_confirmed && api_confirm_caller(api, request, handle_again);
 }
 
+static bool is_old_chronosctl(const struct http_request *request)
+{
+    const struct bytes agent = http_header_get(request, "User-Agent");
+    const size_t size = strlen("chronosctl/0.1.");
+    return agent.size > size &&
+           (memcmp(agent.data, "chronosctl/0.1.", size) == 0 || memcmp(agent.data, "chronosctl/0.2.", size) == 0);
+}
+
 /* False: an answer was sent, or follows. Authenticate before routing, so that a 404 reveals no path. */
 static bool authenticate(struct api *api, const struct http_request *request)
 {
@@ -231,6 +239,7 @@ static bool authenticate(struct api *api, const struct http_request *request)
             refuse_caller(api, request, &err);
         return false;
     }
+    api->caller.is_old_chronosctl = is_old_chronosctl(request);
     if (api->is_confirmed)
         limiter_forgive(api->wrong_tokens, &key, api_monotonic_ns(api));
     if (api->caller.is_issued)

@@ -428,8 +428,8 @@ must_use enum status job_lookup(struct state_view *view, struct bytes text, stru
 /* As job_lookup, and finds notifiers too. */
 must_use enum status job_lookup_any(struct state_view *view, struct bytes text, struct id *ret, struct error *err);
 /* Appends the job's JSON for clients that may change the job: id, the document with masked secrets, runtime fields. */
-must_use enum status job_write(struct api *api, struct state_view *view, const struct id *id, const struct job_row *row,
-                               struct buffer *out, struct error *err);
+must_use enum status job_write(struct api *api, const struct caller *caller, struct state_view *view,
+                               const struct id *id, const struct job_row *row, struct buffer *out, struct error *err);
 /* Appends the JSON of a run, open or finished. NOT_FOUND with a message. */
 must_use enum status execution_write(struct state_view *view, const struct id *execution, struct buffer *out,
                                      struct error *err);

@@ -3,117 +3,55 @@
 #include <string.h>
 
 #include "api/job_version.h"
+#include "api/jobs.h"
 #include "api/json_members.h"
 #include "api/quarantine.h"
 #include "api/run_history.h"
-#include "base/codec.h"
 #include "base/json.h"
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
 
-enum {
-    SINCE_READ_MAX = 1000, /* runs that the search for the first failure reads */
-    LAST_LINE_MAX = 300,
-    RUN_TEXT_MAX = 1 << 20,
-    RANGES_READ_MAX = 16,
-    RANGE_KEY_SIZE = 16,
-};
+enum { LAST_LINE_MAX = 300, RUN_TEXT_MAX = 1 << 20 };
 
-#define X(symbol, text) text,
-static const char *const kind_names[] = {ATTENTION_TABLE(X)};
-#undef X
+bool attention_reader_init(struct attention_reader *reader, const struct api *api, const struct scope *scope)
+{
+    reader->registry = api->config.registry;
+    reader->reader = job_reader(api);
+    return health_reader_init(&reader->health, api->config.scheduler, cluster_wall_ms(api->config.cluster), scope);
+}
 
-/* What the newest runs tell. */
+uint32_t attention_urgency(const struct job_health *health)
+{
+    return health->state == HEALTH_FAILING ? 1 + health->count : health->state != HEALTH_BLOCKED;
+}
+
+/* What the newest runs add to the health. */
 struct findings {
     struct typical typical;
-    struct id running, failed, ended; /* the newest of each; zero: none */
-    int64_t running_since_ms, ended_slot_ms;
-    bool is_ended_missed;
-    int64_t since_ms; /* the oldest failure since the newest success */
+    struct id running, failed; /* the newest of each; zero: none */
+    int64_t since_ms;          /* the oldest failure since the newest success */
 };
 
-static bool is_failure(enum run_status status)
-{
-    return status == RUN_FAILED || status == RUN_TIMEOUT || status == RUN_LOST;
-}
-
-static void take_run(struct findings *f, const struct run_history *run, bool has_success)
-{
-    typical_add(&f->typical, run);
-    if (run->status == RUN_RUNNING && id_is_zero(&f->running)) {
-        f->running = run->execution;
-        f->running_since_ms = run->started_ms;
-    }
-    if (!run_status_terminal(run->status))
-        return;
-    if (id_is_zero(&f->ended)) {
-        f->ended = run->execution;
-        f->ended_slot_ms = run->scheduled_ms;
-        f->is_ended_missed = run_was_missed(run->status, run->json);
-    }
-    if (!is_failure(run->status) || has_success)
-        return;
-    if (id_is_zero(&f->failed))
-        f->failed = run->execution;
-    f->since_ms = run->scheduled_ms;
-}
-
-/* Reads until the usual duration is known, and the first failure if `wants_since`. */
-static enum status look_back(struct state_view *view, uint64_t serial, bool wants_since, struct findings *ret,
-                             struct error *err)
+static enum status look_back(struct state_view *view, uint64_t serial, struct findings *ret, struct error *err)
 {
     struct run_history run;
-    bool is_there = true, has_success = false;
+    bool is_there = true;
     *ret = (struct findings){.since_ms = 0};
     enum status status = run_history_begin(&run, view, serial, err);
-    for (uint32_t i = 0; i < SINCE_READ_MAX && status == STATUS_OK; i++) {
-        bool is_typical_known = ret->typical.count == TYPICAL_RUNS || i >= TYPICAL_READ_MAX;
-        if (is_typical_known && (has_success || !wants_since))
-            break;
+    for (uint32_t i = 0; i < TYPICAL_READ_MAX && ret->typical.count < TYPICAL_RUNS && status == STATUS_OK; i++) {
         status = run_history_next(&run, &is_there, err);
         if (status != STATUS_OK || !is_there)
             break;
-        has_success = has_success || run.status == RUN_SUCCESS;
-        take_run(ret, &run, has_success);
+        typical_add(&ret->typical, &run);
+        if (run.status == RUN_RUNNING && id_is_zero(&ret->running))
+            ret->running = run.execution;
+        if (run_status_is_failure(run.status) && id_is_zero(&ret->failed))
+            ret->failed = run.execution;
+        if (run_status_is_failure(run.status) && ret->typical.count == 0)
+            ret->since_ms = run.scheduled_ms;
     }
     run_history_end(&run);
     return status;
-}
-
-/* --- slots that were dropped --- */
-
-struct range_search {
-    uint8_t serial[8];
-    uint32_t left;
-    struct dropped_range found; /* count 0: none */
-    enum status status;
-    struct error *err;
-};
-
-static bool look_at_range(void *arg, struct bytes key, struct bytes row)
-{
-    struct range_search *search = arg;
-    struct dropped_range range;
-    if (key.size != RANGE_KEY_SIZE || memcmp(key.data, search->serial, sizeof search->serial) != 0 ||
-        search->left-- == 0)
-        return false;
-    search->status = dropped_range_decode(key, row, &range, search->err);
-    if (search->status == STATUS_OK && range.reason == REASON_CATCHUP_WINDOW)
-        search->found = range;
-    return search->status == STATUS_OK && search->found.count == 0;
-}
-
-static enum status find_range(struct state_view *view, uint64_t serial, struct dropped_range *ret, struct error *err)
-{
-    struct range_search search = {.left = RANGES_READ_MAX, .status = STATUS_OK, .err = err};
-    uint8_t from[RANGE_KEY_SIZE];
-    store_be64(search.serial, serial);
-    store_be64(from, serial);
-    store_be64(from + 8, (uint64_t)INT64_MAX);
-    enum status status =
-        state_walk_table(view, STATE_RANGES, (struct bytes){from, sizeof from}, true, look_at_range, &search, err);
-    *ret = search.found;
-    return status != STATUS_OK ? status : search.status;
 }
 
 /* --- writing --- */
@@ -125,15 +63,10 @@ static void write_last_line(struct json_writer *w, struct bytes run)
     cJSON *text = json_member_text(run, "status_code").data == NULL && output.size > 0
                       ? cJSON_ParseWithLength(output.data, output.size)
                       : NULL;
-    const char *begin = cJSON_IsString(text) ? text->valuestring : "", *end = begin + strlen(begin);
-    while (end > begin && strchr(" \t\r\n", end[-1]) != NULL)
-        end--;
-    const char *line = end;
-    while (line > begin && line[-1] != '\n')
-        line--;
+    struct bytes line = text_last_lines(cJSON_IsString(text) ? text->valuestring : "", 1, SIZE_MAX);
     json_key(w, "last_error");
-    if (end > line)
-        json_string_bytes(w, line, utf8_cut(line, (size_t)(end - line), LAST_LINE_MAX));
+    if (line.size > 0)
+        json_string_bytes(w, line.data, utf8_cut(line.data, line.size, LAST_LINE_MAX));
     else
         json_null(w);
     cJSON_Delete(text);
@@ -206,7 +139,7 @@ static enum status write_placement(struct json_writer *w, struct state_view *vie
 }
 
 static void write_head(struct json_writer *w, const struct job_spec *spec, struct findings *f,
-                       const struct attention *attention)
+                       const struct job_health *health)
 {
     int64_t usual_ms = typical_ms(&f->typical);
     json_object_begin(w);
@@ -217,93 +150,58 @@ static void write_head(struct json_writer *w, const struct job_spec *spec, struc
         json_member_int(w, "typical_ms", usual_ms);
     else
         json_member_null(w, "typical_ms");
-    json_member_string(w, "kind", kind_names[attention->kind]);
-    json_member_time(w, "since", attention->since_ms);
-    json_member_int(w, "count", attention->count);
+    json_member_string(w, "kind", health->is_quarantined ? "quarantined" : health_name(health->state));
+    json_member_time(w, "since", health->since_ms);
+    json_member_int(w, "count", health->count);
+    json_key(w, "health");
+    job_health_json(health, w);
 }
 
-/* --- the verdict --- */
-
-static bool is_slow(const struct findings *f, int64_t now_ms)
+static enum status write_details(struct json_writer *w, const struct attention_reader *reader, struct state_view *view,
+                                 const struct job_spec *spec, const struct job_health *health, struct error *err)
 {
-    struct typical typical = f->typical;
-    int64_t usual_ms = typical_ms(&typical), elapsed_ms = now_ms - f->running_since_ms;
-    return !id_is_zero(&f->running) && f->running_since_ms > 0 && usual_ms >= 0 && elapsed_ms > ATTENTION_SLOW_MIN_MS &&
-           elapsed_ms / ATTENTION_SLOW_FACTOR > usual_ms;
-}
-
-static enum status judge(const struct attention_reader *reader, struct state_view *view, const struct job_marks *marks,
-                         uint64_t serial, int64_t since_ms, const struct findings *f, struct dropped_range *ret_range,
-                         struct attention *ret, struct error *err)
-{
-    *ret_range = (struct dropped_range){.count = 0};
-    if ((marks->flags & MARKS_IS_QUARANTINED) != 0) {
-        *ret = (struct attention){ATTENTION_QUARANTINED, JOB_STRIKES_MAX, quarantine_since(view, serial)};
-        return STATUS_OK;
+    enum status status = STATUS_OK;
+    if (health->state == HEALTH_FAILING)
+        status = write_change(w, reader, view, &spec->id, health->since_ms, err);
+    else
+        json_member_null(w, "changed_before");
+    if (status == STATUS_OK && health->state == HEALTH_MISSED) {
+        json_member_string(w, "detail", id_is_zero(&health->execution) ? "no_leader" : "no_node");
+        status = write_placement(w, view, &spec->id, err);
     }
-    if (is_slow(f, reader->now_ms)) {
-        *ret = (struct attention){ATTENTION_SLOW, 1, f->running_since_ms};
-        return STATUS_OK;
+    if (status == STATUS_OK && health->is_quarantined) {
+        json_key(w, "quarantined");
+        status = quarantine_write(w, view, spec->serial, err);
     }
-    if (marks->failures > 0 && !f->is_ended_missed) {
-        *ret = (struct attention){ATTENTION_FAILING, marks->failures, since_ms > 0 ? since_ms : f->since_ms};
-        return STATUS_OK;
-    }
-    enum status status = find_range(view, serial, ret_range, err);
-    if (status != STATUS_OK)
-        return status;
-    bool is_dropped = ret_range->count > 0 && ret_range->last_ms > marks->last_run_ms &&
-                      (id_is_zero(&f->ended) || ret_range->last_ms > f->ended_slot_ms);
-    if (!is_dropped)
-        ret_range->count = 0;
-    if (is_dropped)
-        *ret = (struct attention){ATTENTION_MISSED,
-                                  ret_range->count < UINT32_MAX ? (uint32_t)ret_range->count : UINT32_MAX,
-                                  ret_range->first_ms};
-    else if (f->is_ended_missed)
-        *ret = (struct attention){ATTENTION_MISSED, 1, f->ended_slot_ms};
-    return STATUS_OK;
+    return status;
 }
 
 enum status attention_write(const struct attention_reader *reader, struct state_view *view, uint64_t serial,
-                            int64_t since_ms, struct attention *ret, struct buffer *out, struct error *err)
+                            struct attention *ret, struct buffer *out, struct error *err)
 {
     struct job_spec spec;
-    struct job_marks marks;
+    struct job_health health;
     struct findings findings;
-    struct dropped_range range;
     struct json_writer w = json_writer_on(out);
-    *ret = (struct attention){.kind = ATTENTION_NONE};
-    enum status status = state_get_spec(view, serial, &spec, err);
-    if (status == STATUS_OK)
-        status = state_get_marks(view, serial, &marks, err);
-    if (status != STATUS_OK || (!spec.enabled && (marks.flags & MARKS_IS_QUARANTINED) == 0))
+    *ret = (struct attention){.is_needed = false};
+    enum status status = job_health_read(&reader->health, view, serial, &health, err);
+    if (status != STATUS_OK || !health_needs_attention(health.state))
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    status = look_back(view, serial, marks.failures > 0 && since_ms == 0, &findings, err);
+    status = state_get_spec(view, serial, &spec, err);
     if (status == STATUS_OK)
-        status = judge(reader, view, &marks, serial, since_ms, &findings, &range, ret, err);
-    if (status != STATUS_OK || ret->kind == ATTENTION_NONE)
+        status = look_back(view, serial, &findings, err);
+    if (status != STATUS_OK)
         return status;
-    const bool is_slow_run = ret->kind == ATTENTION_SLOW, is_missed = ret->kind == ATTENTION_MISSED;
-    static const struct id none;
-    write_head(&w, &spec, &findings, ret);
-    status = write_run(&w, view,
-                       is_slow_run                                 ? &findings.running
-                       : is_missed || id_is_zero(&findings.failed) ? &findings.ended
-                                                                   : &findings.failed,
-                       !is_slow_run && !is_missed, err);
-    write_id(&w, "running_again", EXECUTION_ID_PREFIX, is_slow_run ? &none : &findings.running);
-    if (status == STATUS_OK && !is_slow_run && !is_missed)
-        status = write_change(&w, reader, view, &spec.id, ret->since_ms, err);
-    else
-        json_member_null(&w, "changed_before");
-    if (status == STATUS_OK && is_missed) {
-        json_member_string(&w, "detail", range.count > 0 ? "no_leader" : "no_node");
-        status = write_placement(&w, view, &spec.id, err);
-    }
-    if (status == STATUS_OK && ret->kind == ATTENTION_QUARANTINED) {
-        json_key(&w, "quarantined");
-        status = quarantine_write(&w, view, serial, err);
-    }
+    if (health.state == HEALTH_FAILING && id_is_zero(&health.execution)) /* a quarantine, or level 2 */
+        health.execution = findings.failed;
+    if (health.state == HEALTH_FAILING && health.since_ms == 0)
+        health.since_ms = findings.since_ms;
+    *ret = (struct attention){true, attention_urgency(&health), health.since_ms};
+    write_head(&w, &spec, &findings, &health);
+    status = write_run(&w, view, &health.execution, health.state == HEALTH_FAILING, err);
+    write_id(&w, "running_again", EXECUTION_ID_PREFIX,
+             health.state == HEALTH_SLOW ? &(struct id){{0}} : &findings.running);
+    if (status == STATUS_OK)
+        status = write_details(&w, reader, view, &spec, &health, err);
     return status == STATUS_OK && out->failed != STATUS_OK ? error_set(err, out->failed, "out of memory") : status;
 }

@@ -4,20 +4,22 @@
 
 #include "api/attention_scan.h"
 #include "api/jobs.h"
+#include "api/notifier_health.h"
 #include "api/run_history.h"
 
 enum { LIMIT_DEFAULT = 100 };
 
 struct item {
     uint64_t serial;
-    struct attention attention; /* kind NONE: it needs nobody */
-    size_t begin, end;          /* in the text */
+    struct attention attention;
+    size_t begin, end; /* in the text */
 };
 
 struct overview {
     struct attention_scan scan;
     uint32_t limit, count;
     struct item *items;
+    size_t notifiers_begin; /* in the text, behind the items */
 };
 
 static void discard(void *data)
@@ -34,10 +36,8 @@ static void discard(void *data)
 static int by_urgency(const void *a, const void *b)
 {
     const struct item *x = a, *y = b;
-    const uint32_t x_count = x->attention.kind == ATTENTION_FAILING ? x->attention.count : 0;
-    const uint32_t y_count = y->attention.kind == ATTENTION_FAILING ? y->attention.count : 0;
-    if (x_count != y_count)
-        return x_count < y_count ? 1 : -1;
+    if (x->attention.urgency != y->attention.urgency)
+        return x->attention.urgency < y->attention.urgency ? 1 : -1;
     return (x->attention.since_ms > y->attention.since_ms) - (x->attention.since_ms < y->attention.since_ms);
 }
 
@@ -53,13 +53,13 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
         struct item *item = &overview->items[overview->count++];
         item->serial = scan->candidates[i].serial;
         item->begin = out->size;
-        status = attention_write(&scan->reader, view, item->serial, scan->candidates[i].since_ms, &item->attention, out,
-                                 err);
+        status = attention_write(&scan->reader, view, item->serial, &item->attention, out, err);
         item->end = out->size;
     }
     if (status == STATUS_OK)
         qsort(overview->items, overview->count, sizeof overview->items[0], by_urgency);
-    return status;
+    overview->notifiers_begin = out->size;
+    return status == STATUS_OK ? notifiers_write_failing(&scan->reader.health, view, out, err) : status;
 }
 
 /* --- writing --- */
@@ -76,15 +76,6 @@ static void append_next_run(const struct api *api, uint64_t serial, struct buffe
     }
 }
 
-/* Later requests need not search for the first failure again. */
-static void learn_since(struct api *api, const struct item *item)
-{
-    struct job_entry *entry = job_index_find(&api->jobs, item->serial);
-    if (entry != NULL && item->attention.kind == ATTENTION_FAILING && entry->failing_since_ms == 0 &&
-        entry->failures == item->attention.count)
-        entry->failing_since_ms = item->attention.since_ms;
-}
-
 static void finish_attention(struct api *api, void *data, struct bytes read, struct buffer *out)
 {
     const struct overview *overview = data;
@@ -92,23 +83,20 @@ static void finish_attention(struct api *api, void *data, struct bytes read, str
     buffer_append_string(out, "{\"attention\":[");
     for (uint32_t i = 0; i < overview->count; i++) {
         const struct item *item = &overview->items[i];
-        if (item->attention.kind == ATTENTION_NONE)
+        if (!item->attention.is_needed)
             continue;
         buffer_append_string(out, separator);
         buffer_append(out, (const char *)read.data + item->begin, item->end - item->begin);
         append_next_run(api, item->serial, out);
-        learn_since(api, item);
         separator = ",";
     }
-    buffer_appendf(out, "],\"counts\":{\"jobs\":%u,\"enabled\":%u,\"running\":%llu,\"attention\":%u}}",
+    buffer_append_string(out, "],\"notifiers\":");
+    buffer_append(out, (const char *)read.data + overview->notifiers_begin, read.size - overview->notifiers_begin);
+    buffer_appendf(out, ",\"counts\":{\"jobs\":%u,\"enabled\":%u,\"running\":%llu,\"attention\":%u",
                    overview->scan.counts.jobs, overview->scan.counts.enabled,
                    (unsigned long long)overview->scan.counts.running, overview->scan.counts.attention);
-}
-
-static struct attention_reader reader_of_request(const struct api *api)
-{
-    return (struct attention_reader){
-        .registry = api->config.registry, .reader = job_reader(api), .now_ms = cluster_wall_ms(api->config.cluster)};
+    attention_scan_append_health(&overview->scan, out);
+    buffer_append_string(out, "}}");
 }
 
 void handle_attention(void *arg, const struct http_request *request, const struct route_match *match)
@@ -136,9 +124,9 @@ void handle_attention(void *arg, const struct http_request *request, const struc
 
 /* --- GET /jobs/{job}/attention --- */
 
-static enum status read_one(const struct api *api, struct bytes job, struct buffer *out, struct error *err)
+static enum status read_one(const struct api *api, const struct attention_reader *reader, struct bytes job,
+                            struct buffer *out, struct error *err)
 {
-    const struct attention_reader reader = reader_of_request(api);
     struct state_view view;
     struct attention attention;
     struct job_row row;
@@ -153,8 +141,8 @@ static enum status read_one(const struct api *api, struct bytes job, struct buff
     uint64_t serial = status == STATUS_OK ? row.serial : 0;
     buffer_append_string(out, "{\"attention\":");
     if (status == STATUS_OK)
-        status = attention_write(&reader, &view, serial, 0, &attention, out, err);
-    if (status == STATUS_OK && attention.kind != ATTENTION_NONE)
+        status = attention_write(reader, &view, serial, &attention, out, err);
+    if (status == STATUS_OK && attention.is_needed)
         append_next_run(api, serial, out);
     else if (status == STATUS_OK)
         buffer_append_string(out, "null");
@@ -174,8 +162,12 @@ void handle_job_attention(void *arg, const struct http_request *request, const s
     struct error err;
     buffer_init(&body, JOB_TEXT_MAX);
     enum status status = query_check(request, known, &err);
+    struct attention_reader reader;
+    if (!attention_reader_init(&reader, api, &api->caller.scope))
+        status = error_set(&err, STATUS_NO_MEMORY, "out of memory");
     if (status == STATUS_OK)
-        status = read_one(api, match->params[0], &body, &err);
+        status = read_one(api, &reader, match->params[0], &body, &err);
+    health_reader_deinit(&reader.health);
     if (status == STATUS_OK) {
         answer_json(api, request->token, 200, &body, NULL);
         return;

@@ -3,22 +3,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/job_filter.h"
 #include "api/job_scope.h"
 #include "api/jobs.h"
-#include "api/run_history.h"
 
-enum {
-    CANDIDATES_FIRST = 64,
-    SLOW_READ_MAX = 10000, /* open runs, the oldest first */
-    SLOW_JOBS_MAX = 1000,  /* whose usual duration is read for them */
-    COPIES_BYTES_MAX = 256 << 20,
-};
+enum { FIRST_CAPACITY = 64, COPIES_BYTES_MAX = 256 << 20 };
 
 void attention_scan_deinit(struct attention_scan *scan)
 {
     if (scan->copied_bytes != NULL)
         *scan->copied_bytes -= scan->entry_count * sizeof *scan->entries;
     scan->copied_bytes = NULL;
+    health_reader_deinit(&scan->reader.health);
     free(scan->entries);
     free(scan->candidates);
     free(scan->running);
@@ -27,49 +23,48 @@ void attention_scan_deinit(struct attention_scan *scan)
     scan->candidates = NULL;
 }
 
-static bool add_candidate(struct attention_scan *scan, uint64_t serial, int64_t since_ms, uint32_t failures)
+/* For one more element. NULL: no memory, and `items` stays. */
+static void *make_space(void *items, uint32_t count, uint32_t *capacity, size_t size)
 {
-    if (scan->count == scan->capacity) {
-        uint32_t capacity = scan->capacity == 0 ? CANDIDATES_FIRST : 2 * scan->capacity;
-        struct attention_candidate *candidates = realloc(scan->candidates, capacity * sizeof *candidates);
-        if (candidates == NULL)
-            return false;
-        scan->candidates = candidates;
-        scan->capacity = capacity;
-    }
-    scan->candidates[scan->count++] = (struct attention_candidate){serial, since_ms, failures};
+    if (count < *capacity)
+        return items;
+    uint32_t wanted = *capacity == 0 ? FIRST_CAPACITY : 2 * *capacity;
+    void *grown = realloc(items, wanted * size);
+    *capacity = grown != NULL ? wanted : *capacity;
+    return grown;
+}
+
+static bool add_candidate(struct attention_scan *scan, uint64_t serial)
+{
+    struct attention_candidate *all = make_space(scan->candidates, scan->count, &scan->capacity, sizeof *all);
+    if (all == NULL)
+        return false;
+    scan->candidates = all;
+    all[scan->count++] = (struct attention_candidate){.serial = serial};
     return true;
 }
 
 static bool add_running(struct attention_scan *scan, uint64_t serial)
 {
-    if (scan->counts.running_jobs == scan->running_capacity) {
-        uint32_t capacity = scan->running_capacity == 0 ? CANDIDATES_FIRST : 2 * scan->running_capacity;
-        uint64_t *running = realloc(scan->running, capacity * sizeof *running);
-        if (running == NULL)
-            return false;
-        scan->running = running;
-        scan->running_capacity = capacity;
-    }
-    scan->running[scan->counts.running_jobs++] = serial;
+    uint64_t *all = make_space(scan->running, scan->counts.running_jobs, &scan->running_capacity, sizeof *all);
+    if (all == NULL)
+        return false;
+    scan->running = all;
+    all[scan->counts.running_jobs++] = serial;
     return true;
 }
 
 /* Only a notable job adds anything. */
 static bool take_entry(struct attention_scan *scan, const struct job_entry *entry)
 {
-    if (entry->is_hidden && scan->is_of_list) {
-        scan->left_out = entry->serial;
+    if (entry->is_hidden && scan->is_of_list)
         return true;
-    }
+    if (entry->is_hidden)
+        scan->hidden = entry->serial;
     scan->counts.running += entry->running;
     if (entry->running > 0 && !add_running(scan, entry->serial))
         return false;
-    bool is_well = !entry->is_enabled || (entry->failures == 0 && !entry->is_missed);
-    if (is_well && !entry->is_quarantined)
-        return true;
-    scan->counts.attention++;
-    return add_candidate(scan, entry->serial, entry->failing_since_ms, entry->failures);
+    return !job_entry_is_notable(entry) || add_candidate(scan, entry->serial);
 }
 
 /* A scope is looked up on the thread pool, for a copy of the index. Many requests may wait there. */
@@ -94,108 +89,117 @@ bool attention_scan_begin(struct attention_scan *scan, struct api *api, bool is_
 {
     const struct job_entry *entry;
     uint32_t cursor = 0;
-    bool is_good = true;
-    *scan = (struct attention_scan){.reader = {.registry = api->config.registry,
-                                               .reader = job_reader(api),
-                                               .now_ms = cluster_wall_ms(api->config.cluster)},
-                                    .scope = api->caller.scope,
-                                    .is_of_list = is_of_list};
+    *scan = (struct attention_scan){.scope = api->caller.scope, .is_of_list = is_of_list};
+    bool is_good = attention_reader_init(&scan->reader, api, &scan->scope);
     if (!scope_is_all(&scan->scope))
-        return copy_entries(scan, api);
+        return is_good && copy_entries(scan, api);
     scan->counts.jobs = api->jobs.shown;
     scan->counts.enabled = api->jobs.enabled;
+    scan->counts.health[HEALTH_DISABLED] = api->jobs.disabled;
     while (is_good && (entry = job_index_next_notable(&api->jobs, &cursor)) != NULL)
         is_good = take_entry(scan, entry);
     return is_good;
 }
 
-/* --- slow runs --- */
+/* --- on the thread pool --- */
 
-struct open_job {
-    uint64_t serial;
-    int64_t started_ms;
-};
-
-struct slow_search {
-    const struct attention_reader *reader;
-    struct open_job *jobs;
-    uint32_t count, read;
-};
-
-static bool look_at_open(void *arg, struct bytes key, struct bytes row)
+static enum status take_scope(struct attention_scan *scan, struct state_view *view, struct error *err)
 {
-    static _Thread_local struct open_run open;
-    struct slow_search *search = arg;
-    struct error ignored; /* the list of runs reports a damaged row */
-    struct id id;
-    if (key.size != sizeof id.bytes || ++search->read > SLOW_READ_MAX || search->count == SLOW_JOBS_MAX)
-        return false;
-    memcpy(id.bytes, key.data, sizeof id.bytes);
-    if (open_row_phase(row) != PHASE_RUNNING || open_run_decode(&id, row, &open, &ignored) != STATUS_OK ||
-        open.trigger == TRIGGER_NOTIFICATION || search->reader->now_ms - open.started_ms <= ATTENTION_SLOW_MIN_MS)
+    for (uint32_t i = 0; i < scan->entry_count; i++) {
+        struct job_entry *entry = &scan->entries[i];
+        if (!scope_has_job(view, entry->serial, &scan->scope))
+            continue;
+        scan->counts.jobs += !entry->is_hidden;
+        scan->counts.enabled += entry->is_enabled && !entry->is_hidden;
+        scan->counts.health[HEALTH_DISABLED] += job_entry_is_disabled(entry);
+        if (!take_entry(scan, entry))
+            return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    }
+    return STATUS_OK;
+}
+
+/* Keeps the candidates that need attention. The job of the backups is in no count of jobs. */
+static enum status judge_candidates(struct attention_scan *scan, struct state_view *view, struct error *err)
+{
+    const uint32_t count = scan->count;
+    scan->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const uint64_t serial = scan->candidates[i].serial;
+        struct job_health health;
+        enum status status = job_health_read(&scan->reader.health, view, serial, &health, err);
+        if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+            return status;
+        if (status != STATUS_OK || !health_needs_attention(health.state))
+            continue;
+        scan->counts.health[health.state] += serial != scan->hidden;
+        scan->candidates[scan->count++] = (struct attention_candidate){serial, attention_urgency(&health)};
+    }
+    scan->counts.attention = scan->count;
+    return STATUS_OK;
+}
+
+static bool count_paused(void *arg, struct bytes key, struct bytes row)
+{
+    struct attention_scan *scan = arg;
+    struct job_filter filter;
+    struct job_row job;
+    struct error ignored; /* a read of the job reports a damaged row */
+    bool is_counted = true;
+    (void)key;
+    if (job_row_decode(row, &job, &ignored) != STATUS_OK || job_is_disabled_by_person(&job) ||
+        job_is_hidden(job.document) || health_pause_of(&scan->reader.health, job.document) == NULL)
         return true;
-    search->jobs[search->count++] = (struct open_job){open.serial, open.started_ms};
+    if (!scope_is_all(&scan->scope)) {
+        filter = (struct job_filter){.scope = scan->scope};
+        is_counted = job_filter_matches(&filter, &job, &is_counted, &ignored) == STATUS_OK && is_counted;
+    }
+    scan->counts.health[HEALTH_PAUSED] += is_counted;
     return true;
 }
 
-static const struct attention_candidate *find_candidate(const struct attention_scan *scan, uint32_t count,
-                                                        uint64_t serial)
+/* The index can be older than the view, so the other counts may exceed the jobs for a moment. */
+static void count_the_rest(struct attention_scan *scan, enum health_state state)
 {
-    for (uint32_t i = 0; i < count; i++)
-        if (scan->candidates[i].serial == serial)
-            return &scan->candidates[i];
-    return NULL;
+    uint32_t counted = 0;
+    for (int other = 0; other < HEALTH_COUNT; other++)
+        counted += scan->counts.health[other];
+    scan->counts.health[state] = scan->counts.jobs > counted ? scan->counts.jobs - counted : 0;
 }
 
-/* Adds the jobs with a run that takes too long, unless they are among the others. */
-static enum status add_slow(struct attention_scan *scan, struct state_view *view, struct error *err)
+static bool are_all_paused(const struct health_reader *reader)
 {
-    struct slow_search search = {.reader = &scan->reader, .jobs = calloc(SLOW_JOBS_MAX, sizeof *search.jobs)};
-    const uint32_t before = scan->count;
-    if (search.jobs == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    enum status status = state_walk_table(view, STATE_OPEN, (struct bytes){NULL, 0}, false, look_at_open, &search, err);
-    for (uint32_t i = 0; i < search.count && status == STATUS_OK; i++) {
-        const struct open_job *job = &search.jobs[i];
-        int64_t usual_ms;
-        if (job->serial == scan->left_out ||
-            find_candidate(scan, before, job->serial) != NULL || /* it gets its verdict anyway */
-            !scope_has_job(view, job->serial, &scan->scope))
-            continue;
-        status = run_history_typical(view, job->serial, &usual_ms, err);
-        bool is_slow = status == STATUS_OK && usual_ms >= 0 &&
-                       (scan->reader.now_ms - job->started_ms) / ATTENTION_SLOW_FACTOR > usual_ms;
-        if (!is_slow || find_candidate(scan, scan->count, job->serial) != NULL)
-            continue;
-        if (!add_candidate(scan, job->serial, 0, 0))
-            status = error_set(err, STATUS_NO_MEMORY, "out of memory");
-        scan->counts.attention++;
-    }
-    free(search.jobs);
-    return status;
+    for (uint32_t i = 0; i < reader->pause_count; i++)
+        if (reader->pauses[i].is_of_all)
+            return true;
+    return false;
 }
 
-static int by_failures(const void *a, const void *b)
+static int by_urgency(const void *a, const void *b)
 {
     const struct attention_candidate *x = a, *y = b;
-    if (x->failures != y->failures)
-        return x->failures < y->failures ? 1 : -1;
+    if (x->urgency != y->urgency)
+        return x->urgency < y->urgency ? 1 : -1;
     return (x->serial > y->serial) - (x->serial < y->serial);
 }
 
 enum status attention_scan_read(struct attention_scan *scan, struct state_view *view, struct error *err)
 {
-    for (uint32_t i = 0; i < scan->entry_count; i++) {
-        const struct job_entry *entry = &scan->entries[i];
-        if (!scope_has_job(view, entry->serial, &scan->scope))
-            continue;
-        scan->counts.jobs += !entry->is_hidden;
-        scan->counts.enabled += entry->is_enabled && !entry->is_hidden;
-        if (!take_entry(scan, entry))
-            return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    }
-    enum status status = add_slow(scan, view, err);
+    const bool is_all_paused = are_all_paused(&scan->reader.health);
+    enum status status = take_scope(scan, view, err);
+    if (status == STATUS_OK)
+        status = judge_candidates(scan, view, err);
+    if (status == STATUS_OK && scan->reader.health.pause_count > 0 && !is_all_paused)
+        status = state_walk_table(view, STATE_JOBS, (struct bytes){NULL, 0}, false, count_paused, scan, err);
+    count_the_rest(scan, is_all_paused ? HEALTH_PAUSED : HEALTH_OK);
     if (status == STATUS_OK && scan->count > 0)
-        qsort(scan->candidates, scan->count, sizeof scan->candidates[0], by_failures);
+        qsort(scan->candidates, scan->count, sizeof scan->candidates[0], by_urgency);
     return status;
+}
+
+void attention_scan_append_health(const struct attention_scan *scan, struct buffer *out)
+{
+    for (int state = 0; state < HEALTH_COUNT; state++)
+        buffer_appendf(out, "%s\"%s\":%u", state == 0 ? ",\"health\":{" : ",", health_name((enum health_state)state),
+                       scan->counts.health[state]);
+    buffer_append_char(out, '}');
 }

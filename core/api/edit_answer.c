@@ -8,6 +8,7 @@
 
 #include "api/job_links.h"
 #include "api/job_scope.h"
+#include "api/jobs.h"
 #include "api/masks.h"
 #include "base/json_members.h"
 
@@ -76,7 +77,7 @@ static enum status write_job(const struct edit *edit, struct state_view *view, s
     char id[ID_TEXT_SIZE], etag[ETAG_HEADER_SIZE] = "";
     enum status status = read_job(edit, view, &row, err);
     if (status == STATUS_OK) {
-        status = job_write(edit->api, view, &edit->job, &row, body, err);
+        status = job_write(edit->api, edit->caller, view, &edit->job, &row, body, err);
         etag_header(row.version, etag);
         if (status == STATUS_OK && has_document(edit->kind) && !job_warnings_empty(&edit->warnings))
             job_warnings_append(&edit->warnings, body);
@@ -173,8 +174,8 @@ static bool add_disabled_reason(cJSON *json, const struct edit *edit, const stru
 
 static bool add_ping_url(cJSON *json, const struct edit *edit)
 {
-    char url[sizeof "/ping/" + PING_KEY_MAX];
-    (void)snprintf(url, sizeof url, "/ping/%s", edit->ping_key);
+    char url[PING_URL_TEXT_SIZE];
+    job_ping_url(edit->api, edit->ping_key, url);
     return edit->ping_key[0] == '\0' || cJSON_AddStringToObject(json, "ping_url", url) != NULL;
 }
 

@@ -20,6 +20,7 @@
 #include "api/job_rights.h"
 #include "api/job_scope.h"
 #include "api/job_version.h"
+#include "state/level.h"
 #include "base/scalar.h"
 #include "state/members.h"
 
@@ -715,7 +716,10 @@ static void propose_replay(struct edit *edit, const struct job_replay *old, stru
     }
     struct buffer *command = api_scratch(edit->api, ENTRY_SIZE_MAX);
     trigger_run_encode(&trigger, command);
-    trigger_cause_encode(&old->cause, command);
+    struct trigger_cause cause = old->cause;
+    if (cluster_feature_level(edit->api->config.cluster) >= LEVEL_ROUNDS)
+        cause.replayed = old->round;
+    trigger_cause_encode(&cause, command);
     next->audit = describe_run(edit, old->job_name, old->cause.executor);
     propose(edit, command, next);
 }

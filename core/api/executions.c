@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/lock_users.h"
 #include "api/run_history.h"
 
 enum { RUN_ANSWER_MAX = 1 << 20 };
@@ -120,6 +121,8 @@ void handle_execution_get(void *arg, const struct http_request *request, const s
         status = execution_check_owner(&view, execution_job(match), &execution, &err);
         if (status == STATUS_OK)
             status = execution_write(&view, &execution, &body, &err);
+        if (status == STATUS_OK)
+            status = lock_wait_append(&view, &execution, &api->caller.scope, &body, &err);
         if (status == STATUS_OK && has_overview)
             status = add_overview(&view, &execution, &body, &err);
         state_view_end(&view);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "api/job_scope.h"
+#include "api/lock_users.h"
 #include "api/run_csv.h"
 #include "api/run_history.h"
 #include "api/run_member.h"
@@ -20,8 +21,9 @@ enum { KIND_EXECUTIONS = 'e', KIND_JOB_EXECUTIONS = 'j' };
 enum {
     IDS_AT_ONCE = 256,
     KNOWN_JOBS = 256,
-    TAGS_MAX = 4096, /* bytes of the tags in a query */
-    SERIAL_SIZE = 8, /* keys of open_by_job begin with the job's serial, big-endian; the run's id follows */
+    ROUND_SKEW_MS = 60000, /* the runs of a round are younger than its id, but for the clocks of the nodes */
+    TAGS_MAX = 4096,       /* bytes of the tags in a query */
+    SERIAL_SIZE = 8,       /* keys of open_by_job begin with the job's serial, big-endian; the run's id follows */
     OPEN_BY_JOB_KEY_SIZE = SERIAL_SIZE + sizeof(struct id),
 };
 
@@ -45,6 +47,7 @@ struct run_facts {
     uint64_t serial;
     int64_t scheduled_ms;
     struct bytes reason, node; /* size 0: none */
+    const struct id *round;
 };
 
 /* Query and position of a list. */
@@ -58,6 +61,7 @@ struct run_list_query {
     enum run_status status;
     char trigger[32];
     char reason[32], node[NODE_TEXT_SIZE]; /* "": any */
+    struct id round;                       /* zero: any */
     int64_t since_ms, until_ms;            /* bounds of scheduled_time; 0: none */
     struct buffer tags;                    /* texts "key=value" that the job must have */
     struct scope scope;                    /* of the caller */
@@ -112,6 +116,8 @@ static bool wants(struct run_list_query *query, const struct run_facts *run)
 {
     if (query->by_job && run->serial != query->serial)
         return false;
+    if (!id_is_zero(&query->round) && id_compare(run->round, &query->round) != 0)
+        return false;
     if (query->has_status && run->status != query->status)
         return false;
     if (query->has_trigger && strcmp(run_trigger_name(run->trigger), query->trigger) != 0)
@@ -164,22 +170,31 @@ static enum status list_open(struct run_list_query *query, const struct open_run
                                     .serial = open->serial,
                                     .scheduled_ms = open->scheduled_ms,
                                     .reason = bytes_of(reason_name(open->reason)),
-                                    .node = bytes_of(open->node)};
+                                    .node = bytes_of(open->node),
+                                    .round = run_round(open)};
     if (!wants(query, &facts))
         return STATUS_OK;
     struct buffer one;
     buffer_init(&one, RUN_ANSWER_MAX);
     open_run_json(open, query->clock_behind_ms, &one);
-    enum status status = one.failed == STATUS_OK ? list_run(query, open->serial, buffer_bytes(&one), err)
-                                                 : error_set(err, one.failed, "a run does not fit into memory");
+    enum status status = facts.status == RUN_PENDING
+                             ? lock_wait_append(query->view, &open->execution, &query->scope, &one, err)
+                             : STATUS_OK;
+    if (status == STATUS_OK)
+        status = one.failed == STATUS_OK ? list_run(query, open->serial, buffer_bytes(&one), err)
+                                         : error_set(err, one.failed, "a run does not fit into memory");
     buffer_deinit(&one);
     return status;
 }
 
-static enum status list_finished(struct run_list_query *query, const struct execution_row *row, struct error *err)
+static enum status list_finished(struct run_list_query *query, const struct id *execution,
+                                 const struct execution_row *row, struct error *err)
 {
-    struct run_facts facts = {
-        .status = row->status, .trigger = row->trigger, .serial = row->serial, .scheduled_ms = row->scheduled_ms};
+    struct run_facts facts = {.status = row->status,
+                              .trigger = row->trigger,
+                              .serial = row->serial,
+                              .scheduled_ms = row->scheduled_ms,
+                              .round = id_is_zero(&row->round) ? execution : &row->round};
     if (query->reason[0] != '\0')
         facts.reason = run_member(row->json, "reason");
     if (query->node[0] != '\0')
@@ -266,6 +281,10 @@ static bool walk_finished(void *arg, struct bytes key, struct bytes row)
 {
     struct finished_walk *walk = arg;
     struct execution_row finished;
+    struct id execution;
+    memcpy(execution.bytes, key.data, sizeof execution.bytes);
+    if (id_time_ms(&execution) < id_time_ms(&walk->query->round) - ROUND_SKEW_MS)
+        return false;
     if (!id_is_zero(&walk->floor) && memcmp(key.data, walk->floor.bytes, sizeof walk->floor.bytes) < 0)
         return false;
     if (end_page_if_full(walk->query, key))
@@ -273,7 +292,7 @@ static bool walk_finished(void *arg, struct bytes key, struct bytes row)
     walk->query->examined++;
     walk->status = execution_row_decode(row, &finished, walk->err);
     if (walk->status == STATUS_OK)
-        walk->status = list_finished(walk->query, &finished, walk->err);
+        walk->status = list_finished(walk->query, &execution, &finished, walk->err);
     return walk->status == STATUS_OK;
 }
 
@@ -326,7 +345,7 @@ static enum status list_indexed(struct run_list_query *query, const struct id *e
     enum status status = state_get_execution(query->view, execution, &row, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, STATUS_CORRUPT, "the table of failed runs names one that is not there");
-    return status == STATUS_OK ? list_finished(query, &row, err) : status;
+    return status == STATUS_OK ? list_finished(query, execution, &row, err) : status;
 }
 
 /* A batch of ids from the index. Rows are read after each batch, not during the walk. */
@@ -415,7 +434,7 @@ static enum status list_link(struct run_list_query *query, const struct id *exec
     status = state_get_execution(query->view, execution, &row, err);
     if (status == STATUS_OK) {
         *ret_previous = row.previous;
-        status = list_finished(query, &row, err);
+        status = list_finished(query, execution, &row, err);
     }
     return status;
 }
@@ -583,8 +602,8 @@ static enum status parse_more(const struct http_request *request, struct run_lis
 static enum status parse_filters(const struct http_request *request, struct run_list_query *query, struct error *err)
 {
     static const char *const known[] = {"limit",  "cursor", "status", "job",        "since",    "until", "trigger",
-                                        "reason", "node",   "tag.",   "consistent", "overview", NULL};
-    char text[32];
+                                        "reason", "node",   "tag.",   "consistent", "overview", "round", NULL};
+    char text[ID_TEXT_SIZE];
     enum status status = query_check(request, known, err), parsed = STATUS_OK;
     if (status != STATUS_OK)
         return status;
@@ -596,6 +615,10 @@ static enum status parse_filters(const struct http_request *request, struct run_
                 "skipped");
         query->has_status = true;
     }
+    if (http_query_get(request, "round", text, sizeof text, &parsed) &&
+        (parsed != STATUS_OK || !id_parse(EXECUTION_ID_PREFIX, text, strlen(text), &query->round)))
+        return error_set(err, STATUS_MALFORMED,
+                         "query parameter round is the `round` of a run: " EXECUTION_ID_PREFIX "... and 26 digits");
     query->has_trigger = http_query_get(request, "trigger", query->trigger, sizeof query->trigger, &parsed);
     if (query->has_trigger && (parsed != STATUS_OK || !is_trigger(query->trigger)))
         return error_set(err, STATUS_MALFORMED,

@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "schedule/local_time.h"
 
-enum { RUNS_AT_ONCE = 16, KEY_SIZE = 32 };
+enum { KEY_SIZE = 32 };
 #define MINUTE_MS INT64_C(60000)
 #define SECOND_MS INT64_C(1000)
 
@@ -22,8 +22,9 @@ struct window {
 struct explaining {
     struct explain_context context;
     struct window window;
-    struct found_run *runs; /* of the window */
-    uint32_t run_count, run_capacity;
+    struct found_runs runs;  /* of the window */
+    struct found_runs above; /* times in it at which a job above this one ran or was due */
+    uint32_t budget;
     struct json_writer w;
 };
 
@@ -56,80 +57,6 @@ static enum status parse_at(const char *text, bool *ret_is_local, int64_t *ret_m
     return STATUS_OK;
 }
 
-/* --- runs --- */
-
-static enum status add_run(struct explaining *e, const struct found_run *run)
-{
-    if (run->scheduled_ms < e->window.from_ms || run->scheduled_ms >= e->window.until_ms)
-        return STATUS_OK;
-    if (e->run_count == e->run_capacity) {
-        uint32_t capacity = e->run_capacity == 0 ? RUNS_AT_ONCE : 2 * e->run_capacity;
-        struct found_run *runs = realloc(e->runs, capacity * sizeof *runs);
-        if (runs == NULL)
-            return error_set(e->context.err, STATUS_NO_MEMORY, "out of memory");
-        e->runs = runs;
-        e->run_capacity = capacity;
-    }
-    e->runs[e->run_count++] = *run;
-    return STATUS_OK;
-}
-
-/* Follows the chain of the job's runs, newest first, as far as retention has kept it. */
-static enum status find_runs(struct explaining *e)
-{
-    struct state_view *view = e->context.timetable.view;
-    static _Thread_local struct open_run open;
-    struct execution_row ended;
-    struct id at = e->context.timetable.marks.newest;
-    enum status status = STATUS_OK;
-    while (!id_is_zero(&at) && status == STATUS_OK) {
-        struct found_run run = {.execution = at};
-        status = state_get_open(view, &at, &open, e->context.err);
-        if (status == STATUS_OK) {
-            run.status = open.phase == PHASE_RUNNING ? RUN_RUNNING : RUN_PENDING;
-            run.trigger = open.trigger;
-            run.scheduled_ms = open.scheduled_ms;
-            at = open.previous;
-        } else if (status == STATUS_NOT_FOUND) {
-            status = state_get_execution(view, &at, &ended, e->context.err);
-            if (status != STATUS_OK)
-                return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the rest has left by retention */
-            run.status = ended.status;
-            run.trigger = ended.trigger;
-            run.scheduled_ms = ended.scheduled_ms;
-            at = ended.previous;
-        }
-        if (status == STATUS_OK)
-            status = add_run(e, &run);
-    }
-    return status;
-}
-
-/* A run that did its work says more than one that waits, and that more than a skipped one. */
-static int weight_of(enum run_status status)
-{
-    return status == RUN_SUCCESS                              ? 4
-           : status == RUN_RUNNING                            ? 3
-           : status == RUN_PENDING                            ? 2
-           : status == RUN_SKIPPED || status == RUN_CANCELLED ? 0
-                                                              : 1;
-}
-
-static const struct found_run *best_run(const struct explaining *e, int64_t slot_ms, uint32_t *ret_count)
-{
-    const struct found_run *best = NULL;
-    *ret_count = 0;
-    for (uint32_t i = 0; i < e->run_count; i++) {
-        const struct found_run *run = &e->runs[i];
-        if (run->scheduled_ms != slot_ms)
-            continue;
-        (*ret_count)++;
-        if (best == NULL || weight_of(run->status) > weight_of(best->status))
-            best = run;
-    }
-    return best;
-}
-
 /* --- one answer --- */
 
 static void write_time(struct explaining *e, const char *key, bool is_there, int64_t ms)
@@ -156,10 +83,10 @@ static void write_runs(struct explaining *e, int64_t slot_ms, const struct found
         return;
     json_key(&e->w, "executions");
     json_array_begin(&e->w);
-    for (uint32_t i = 0; i < e->run_count; i++) {
-        if (e->runs[i].scheduled_ms != slot_ms)
+    for (uint32_t i = 0; i < e->runs.count; i++) {
+        if (e->runs.items[i].scheduled_ms != slot_ms)
             continue;
-        id_format(EXECUTION_ID_PREFIX, &e->runs[i].execution, text);
+        id_format(EXECUTION_ID_PREFIX, &e->runs.items[i].execution, text);
         json_string(&e->w, text);
     }
     json_array_end(&e->w);
@@ -182,18 +109,31 @@ static void write_neighbours(struct explaining *e, int64_t at_ms, int64_t after_
     write_time(e, "after", has_after, next_ms);
 }
 
-/* `is_slot`: the job was due at that instant, or has a run for it. */
+static enum status explain_time(struct explaining *e, int64_t at_ms, struct verdict *verdict)
+{
+    int64_t slot_ms;
+    bool is_step = false;
+    if (timetable_after(&e->context.timetable, at_ms - 1, &slot_ms) && slot_ms == at_ms)
+        return explain_slot(&e->context, at_ms, verdict);
+    e->budget = EXPLAIN_JOBS_MAX;
+    enum status status = explain_step(&e->context, at_ms, verdict, &is_step);
+    if (status == STATUS_OK && !is_step)
+        explain_no_slot(&e->context, at_ms, verdict);
+    return status;
+}
+
+/* `is_slot`: the job, or one above it, was due at that instant or has a run for it. */
 static enum status answer_at(struct explaining *e, int64_t at_ms, bool is_slot)
 {
     struct verdict verdict = {.result = EXPLAIN_UNKNOWN};
     uint32_t count;
-    const struct found_run *run = best_run(e, at_ms, &count);
+    const struct found_run *run = found_runs_best(&e->runs, at_ms, &count);
     enum status status = STATUS_OK;
     buffer_init(&verdict.detail, EXPLAIN_DETAIL_MAX);
     if (run != NULL)
         status = explain_run(&e->context, run, &verdict);
     else if (is_slot)
-        status = explain_slot(&e->context, at_ms, &verdict);
+        status = explain_time(e, at_ms, &verdict);
     else
         explain_no_slot(&e->context, at_ms, &verdict);
     if (status == STATUS_OK) {
@@ -208,26 +148,35 @@ static enum status answer_at(struct explaining *e, int64_t at_ms, bool is_slot)
     return status;
 }
 
+/* Lowers *ms to the first of the times after from_ms. */
+static void lower_to_next(const struct found_runs *times, int64_t from_ms, int64_t *ms)
+{
+    for (uint32_t i = 0; i < times->count; i++)
+        if (times->items[i].scheduled_ms > from_ms && times->items[i].scheduled_ms < *ms)
+            *ms = times->items[i].scheduled_ms;
+}
+
 /* The first instant after from_ms at which a version in force has a slot, or a run was due. */
 static bool next_instant(struct explaining *e, int64_t from_ms, int64_t *ret_ms)
 {
-    bool found = timetable_after(&e->context.timetable, from_ms, ret_ms);
-    for (uint32_t i = 0; i < e->run_count; i++) {
-        int64_t scheduled_ms = e->runs[i].scheduled_ms;
-        if (scheduled_ms <= from_ms || (found && scheduled_ms >= *ret_ms))
-            continue;
-        *ret_ms = scheduled_ms;
-        found = true;
-    }
-    return found && *ret_ms < e->window.until_ms;
+    if (!timetable_after(&e->context.timetable, from_ms, ret_ms))
+        *ret_ms = INT64_MAX;
+    lower_to_next(&e->runs, from_ms, ret_ms);
+    lower_to_next(&e->above, from_ms, ret_ms);
+    return *ret_ms < e->window.until_ms;
 }
 
 static enum status answer_window(struct explaining *e)
 {
     int64_t at_ms = e->window.from_ms - 1;
     uint32_t count = 0;
-    e->run_count = 0;
-    enum status status = find_runs(e);
+    e->runs.count = e->above.count = 0;
+    e->runs.from_ms = e->above.from_ms = e->window.from_ms;
+    e->runs.until_ms = e->above.until_ms = e->window.until_ms;
+    e->budget = EXPLAIN_JOBS_MAX;
+    enum status status = found_runs_read(&e->context, &e->runs);
+    if (status == STATUS_OK)
+        status = explain_times_above(&e->context, &e->above);
     while (status == STATUS_OK && count < EXPLAIN_ANSWERS_MAX && next_instant(e, at_ms, &at_ms)) {
         status = answer_at(e, at_ms, true);
         count++;
@@ -297,14 +246,17 @@ static enum status answer(struct explaining *e, const char *at)
 enum status explain_write(const struct explain_query *query, struct state_view *view, struct buffer *out,
                           struct error *err)
 {
-    struct explaining e = {.context = {.now_ms = query->now_ms, .err = err}, .w = json_writer_on(out)};
+    struct explaining e = {.context = {.now_ms = query->now_ms, .zones = query->zones, .err = err},
+                           .w = json_writer_on(out)};
+    e.context.budget = &e.budget;
     enum status status =
         timetable_open(&e.context.timetable, view, (struct bytes){query->job, strlen(query->job)}, query->zones, err);
     if (status != STATUS_OK)
         return status;
     status = answer(&e, query->at);
     timetable_close(&e.context.timetable);
-    free(e.runs);
+    free(e.runs.items);
+    free(e.above.items);
     return status == STATUS_OK && out->failed != STATUS_OK ? error_set(err, out->failed, "out of memory") : status;
 }
 

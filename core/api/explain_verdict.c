@@ -39,8 +39,7 @@ static const char *when(const struct explain_context *e, int64_t ms, char out[WH
     return out;
 }
 
-static void say(struct verdict *verdict, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void say(struct verdict *verdict, const char *format, ...)
+void verdict_say(struct verdict *verdict, const char *format, ...)
 {
     va_list args;
     if (verdict->detail.size > 0)
@@ -50,7 +49,7 @@ static void say(struct verdict *verdict, const char *format, ...)
     va_end(args);
 }
 
-static void judge(struct verdict *verdict, enum explain_result result, const char *reason)
+void verdict_judge(struct verdict *verdict, enum explain_result result, const char *reason)
 {
     verdict->result = result;
     verdict->reason = reason;
@@ -58,9 +57,9 @@ static void judge(struct verdict *verdict, enum explain_result result, const cha
 
 static void judge_reason(struct verdict *verdict, enum explain_result result, enum reason reason)
 {
-    judge(verdict, result, reason != REASON_NONE ? reason_name(reason) : NULL);
+    verdict_judge(verdict, result, reason != REASON_NONE ? reason_name(reason) : NULL);
     if (reason != REASON_NONE)
-        say(verdict, "%s", reason_sentence(reason));
+        verdict_say(verdict, "%s", reason_sentence(reason));
 }
 
 /* --- runs --- */
@@ -69,14 +68,6 @@ static const char *text_of(const cJSON *object, const char *key)
 {
     const cJSON *value = cJSON_GetObjectItemCaseSensitive(object, key);
     return cJSON_IsString(value) ? value->valuestring : NULL;
-}
-
-static enum reason reason_of(const char *name)
-{
-    int reason = name != NULL ? REASON_COUNT - 1 : REASON_NONE;
-    while (reason > REASON_NONE && strcmp(reason_name((enum reason)reason), name) != 0)
-        reason--;
-    return (enum reason)reason;
 }
 
 /* "It ran on chronos-1 and failed: the process exited with code 3" */
@@ -89,14 +80,14 @@ static void say_end(struct verdict *verdict, const struct found_run *run, const 
                       : run->status == RUN_CANCELLED ? "was cancelled"
                                                      : "was lost";
     if (run->status == RUN_RUNNING)
-        say(verdict, "It runs on %s.", node != NULL ? node : "a node");
+        verdict_say(verdict, "It runs on %s.", node != NULL ? node : "a node");
     else
-        say(verdict, "It ran on %s and %s%s%s.", node != NULL ? node : "a node", end, error != NULL ? ": " : "",
-            error != NULL ? error : "");
+        verdict_say(verdict, "It ran on %s and %s%s%s.", node != NULL ? node : "a node", end, error != NULL ? ": " : "",
+                    error != NULL ? error : "");
     if (run->trigger == TRIGGER_MANUAL)
-        say(verdict, "Somebody started it.");
+        verdict_say(verdict, "Somebody started it.");
     if (run->trigger == TRIGGER_CATCHUP)
-        say(verdict, "It started late, because nobody could run it in time.");
+        verdict_say(verdict, "It started late, because nobody could run it in time.");
 }
 
 enum status explain_run(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
@@ -111,18 +102,21 @@ enum status explain_run(struct explain_context *e, const struct found_run *run, 
     buffer_deinit(&text);
     if (status != STATUS_OK)
         return status;
-    enum reason reason = reason_of(text_of(execution, "reason"));
+    enum reason reason = reason_parse(text_of(execution, "reason"));
     bool has_started = text_of(execution, "started_at") != NULL;
     if (run->status == RUN_PENDING) {
         judge_reason(verdict, EXPLAIN_WAITING, reason);
         if (reason == REASON_NONE)
-            say(verdict, "The run waits for its node to start it.");
+            verdict_say(verdict, "The run waits for its node to start it.");
         if (reason == REASON_NO_NODE)
             quarantine_explain_executor(e->timetable.view, e->timetable.spec.executor, &verdict->detail);
     } else if (run->status == RUN_SKIPPED || !has_started) {
         judge_reason(verdict, EXPLAIN_SKIPPED, reason);
+        const char *error = text_of(execution, "error");
+        if (reason == REASON_PARENT && error != NULL)
+            verdict_say(verdict, "It was skipped, because %s.", error);
     } else {
-        judge(verdict, EXPLAIN_RAN, NULL);
+        verdict_judge(verdict, EXPLAIN_RAN, NULL);
         say_end(verdict, run, execution);
         if (reason != REASON_NONE)
             judge_reason(verdict, EXPLAIN_RAN, reason);
@@ -240,7 +234,7 @@ static enum status say_filter(struct explain_context *e, struct era *era, int64_
     if (status == STATUS_OK && search.is_paused) {
         *ret = REASON_PAUSED;
         if (search.reason[0] != '\0')
-            say(verdict, "Reason of the pause: %s", search.reason);
+            verdict_say(verdict, "Reason of the pause: %s", search.reason);
         return STATUS_OK;
     }
     if (status == STATUS_OK)
@@ -250,7 +244,7 @@ static enum status say_filter(struct explain_context *e, struct era *era, int64_
     const char *name = era_calendars_refuse(&calendars, slot_ms);
     if (name != NULL) {
         *ret = REASON_CALENDAR;
-        say(verdict, "Calendar: \"%s\".", name);
+        verdict_say(verdict, "Calendar: \"%s\".", name);
     }
     era_calendars_close(&calendars);
     return STATUS_OK;
@@ -273,9 +267,9 @@ static enum status judge_future(struct explain_context *e, struct era *era, int6
     enum status status = say_filter(e, era, slot_ms, &reason, &filter);
     judge_reason(verdict, EXPLAIN_FUTURE, reason);
     if (reason == REASON_NONE)
-        say(verdict, "The job is due then.");
+        verdict_say(verdict, "The job is due then.");
     else if (filter.detail.size > 0)
-        say(verdict, "%s", filter.detail.data);
+        verdict_say(verdict, "%s", filter.detail.data);
     buffer_deinit(&filter.detail);
     return status;
 }
@@ -291,16 +285,17 @@ static void say_who(struct verdict *verdict, const struct explain_context *e, co
         [DISABLED_QUARANTINED] = "Runs of the job crashed its executor"};
     char text[WHEN_SIZE];
     if (era->disabled_reason == DISABLED_QUARANTINED) {
-        say(verdict, "%s; it was quarantined at %s.", causes[era->disabled_reason], when(e, era->disabled_ms, text));
+        verdict_say(verdict, "%s; it was quarantined at %s.", causes[era->disabled_reason],
+                    when(e, era->disabled_ms, text));
         quarantine_explain_job(e->timetable.view, e->timetable.job.serial, &verdict->detail);
     } else if (causes[era->disabled_reason] != NULL)
-        say(verdict, "%s; the job disabled itself at %s.", causes[era->disabled_reason],
-            when(e, era->disabled_ms, text));
+        verdict_say(verdict, "%s; the job disabled itself at %s.", causes[era->disabled_reason],
+                    when(e, era->disabled_ms, text));
     else if (era->disabled_reason == DISABLED_NONE)
-        say(verdict, "The job was disabled since %s at the latest.", when(e, era->from_ms, text));
+        verdict_say(verdict, "The job was disabled since %s at the latest.", when(e, era->from_ms, text));
     else
-        say(verdict, "%s disabled the job at %s.", era->updated_by[0] != '\0' ? era->updated_by : "Somebody",
-            when(e, era->from_ms, text));
+        verdict_say(verdict, "%s disabled the job at %s.", era->updated_by[0] != '\0' ? era->updated_by : "Somebody",
+                    when(e, era->disabled_ms != 0 ? era->disabled_ms : era->from_ms, text));
 }
 
 static void say_schedule(struct verdict *verdict, const struct era *era, int64_t at_ms)
@@ -316,8 +311,9 @@ static void say_schedule(struct verdict *verdict, const struct era *era, int64_t
         [ABSENT_CLOCK] = "The clock shows this time twice, and dst_overlap chooses the other one.",
     };
     enum schedule_absence absence = schedule_absence(era->schedule, at_ms);
-    judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(absence == ABSENT_CLOCK ? NOT_DUE_CLOCK_CHANGE : NOT_DUE_SCHEDULE));
-    say(verdict, "%s", excluded[absence]);
+    verdict_judge(verdict, EXPLAIN_NOT_A_SLOT,
+                  not_due_name(absence == ABSENT_CLOCK ? NOT_DUE_CLOCK_CHANGE : NOT_DUE_SCHEDULE));
+    verdict_say(verdict, "%s", excluded[absence]);
 }
 
 static bool is_disabled(const struct era *era, int64_t at_ms)
@@ -325,35 +321,68 @@ static bool is_disabled(const struct era *era, int64_t at_ms)
     return !era->is_enabled && (era->disabled_ms == 0 || at_ms >= era->disabled_ms);
 }
 
-void explain_no_slot(struct explain_context *e, int64_t at_ms, struct verdict *verdict)
+/* False: none of these is the reason, and `era` is compiled. */
+static bool say_absence(struct explain_context *e, struct era *era, int64_t at_ms, struct verdict *verdict)
 {
-    struct era *era = timetable_era(&e->timetable, at_ms);
     char text[WHEN_SIZE];
     struct error problem;
     if (at_ms < e->timetable.job.created_ms) {
-        judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_NOT_CREATED));
-        say(verdict, "The job was created at %s.", when(e, e->timetable.job.created_ms, text));
+        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_NOT_CREATED));
+        verdict_say(verdict, "The job was created at %s.", when(e, e->timetable.job.created_ms, text));
     } else if (era == NULL) {
-        judge(verdict, EXPLAIN_UNKNOWN, NULL);
-        say(verdict, "The version of the job that was in force then is not kept any more.");
+        verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
+        verdict_say(verdict, "The version of the job that was in force then is not kept any more.");
     } else if (is_disabled(era, at_ms)) {
-        judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_DISABLED));
+        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_DISABLED));
         say_who(verdict, e, era);
     } else if (era_compile(&e->timetable, era, &problem) != STATUS_OK) {
-        judge(verdict, EXPLAIN_UNKNOWN, NULL);
-        say(verdict, "This node cannot read the schedule: %s.", problem.message);
+        verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
+        verdict_say(verdict, "This node cannot read the schedule: %s.", problem.message);
     } else if (era->start_ms > 0 && at_ms < era->start_ms) {
-        judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_START_AT));
-        say(verdict, "The job starts at %s (start_at).", when(e, era->start_ms, text));
+        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_START_AT));
+        verdict_say(verdict, "The job starts at %s (start_at).", when(e, era->start_ms, text));
     } else if (era->end_ms > 0 && at_ms >= era->end_ms) {
-        judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_END_AT));
-        say(verdict, "The job ended at %s (end_at).", when(e, era->end_ms, text));
+        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_END_AT));
+        verdict_say(verdict, "The job ended at %s (end_at).", when(e, era->end_ms, text));
     } else if (cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(era->document, "ping"), "every")) {
-        judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_SCHEDULE));
-        say(verdict, "The history has no run for this time. The job is due when no ping has come for ping.every.");
+        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_SCHEDULE));
+        verdict_say(verdict,
+                    "The history has no run for this time. The job is due when no ping has come for ping.every.");
     } else {
-        say_schedule(verdict, era, at_ms);
+        return false;
     }
+    return true;
+}
+
+void explain_no_slot(struct explain_context *e, int64_t at_ms, struct verdict *verdict)
+{
+    struct era *era = timetable_era(&e->timetable, at_ms);
+    if (say_absence(e, era, at_ms, verdict))
+        return;
+    if (e->timetable.spec.rules.depends_count == 0 || !schedule_is_manual(era->schedule)) {
+        say_schedule(verdict, era, at_ms);
+        return;
+    }
+    verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_SCHEDULE));
+    verdict_say(verdict, "The job runs after other jobs (depends_on), and none of them was due then.");
+}
+
+enum status explain_left_out(struct explain_context *e, int64_t at_ms, struct verdict *verdict, bool *ret)
+{
+    struct era *era = timetable_era(&e->timetable, at_ms);
+    struct era_calendars calendars;
+    *ret = say_absence(e, era, at_ms, verdict);
+    enum status status = *ret ? STATUS_OK : era_calendars_open(&e->timetable, era, &calendars, e->err);
+    if (status != STATUS_OK || *ret)
+        return status;
+    const char *name = era_calendars_refuse(&calendars, at_ms);
+    *ret = name != NULL;
+    if (*ret) {
+        judge_reason(verdict, at_ms > e->now_ms ? EXPLAIN_FUTURE : EXPLAIN_DROPPED, REASON_CALENDAR);
+        verdict_say(verdict, "Calendar: \"%s\".", name);
+    }
+    era_calendars_close(&calendars);
+    return STATUS_OK;
 }
 
 enum status explain_slot(struct explain_context *e, int64_t slot_ms, struct verdict *verdict)
@@ -368,12 +397,12 @@ enum status explain_slot(struct explain_context *e, int64_t slot_ms, struct verd
     if (slot_ms > e->now_ms)
         return judge_future(e, era, slot_ms, verdict);
     if (slot_ms > e->timetable.marks.mark_ms) {
-        judge(verdict, EXPLAIN_WAITING, NULL);
-        say(verdict, "The job was due, but the leader has not decided about it yet.");
+        verdict_judge(verdict, EXPLAIN_WAITING, NULL);
+        verdict_say(verdict, "The job was due, but the leader has not decided about it yet.");
     } else {
-        judge(verdict, EXPLAIN_UNKNOWN, NULL);
-        say(verdict, "The job was due, but its run has left the history (storage.execution_retention and "
-                     "storage.executions_per_job).");
+        verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
+        verdict_say(verdict, "The job was due, but its run has left the history (storage.execution_retention and "
+                             "storage.executions_per_job).");
     }
     return STATUS_OK;
 }
@@ -383,7 +412,7 @@ void explain_gap(struct explain_context *e, int64_t gap_end_ms, struct verdict *
     char text[WHEN_SIZE];
     int64_t next_ms;
     bool is_due_then = timetable_after(&e->timetable, gap_end_ms - 1, &next_ms) && next_ms == gap_end_ms;
-    judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_CLOCK_CHANGE));
-    say(verdict, "The clock skipped this time: it went on at %s%s.", when(e, gap_end_ms, text),
-        is_due_then ? ", when the job is due instead" : "");
+    verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_CLOCK_CHANGE));
+    verdict_say(verdict, "The clock skipped this time: it went on at %s%s.", when(e, gap_end_ms, text),
+                is_due_then ? ", when the job is due instead" : "");
 }

@@ -5,11 +5,10 @@
 #include <string.h>
 
 #include "api/jobs.h"
-#include "api/run_history.h"
 #include "base/codec.h"
 
 enum { BLOCK = 256 /* places */, FIRST_CAPACITY = 64, NODES_MAX = 4096, GONE_KEPT = 256 };
-static_assert(sizeof(struct job_entry) == 32, "the header says so");
+static_assert(sizeof(struct job_entry) == 24, "the header says so");
 
 void job_index_init(struct job_index *index)
 {
@@ -67,28 +66,36 @@ const struct job_entry *job_index_next(const struct job_index *index, uint32_t *
 
 /* --- counts: each change of an entry takes it out before, and adds it again --- */
 
-static bool is_notable(const struct job_entry *entry)
+bool job_entry_is_notable(const struct job_entry *entry)
 {
-    return entry->running > 0 || entry->failures > 0 || entry->is_missed || entry->is_hidden || entry->is_quarantined;
+    return entry->running > 0 || entry->failures > 0 || entry->has_trouble || entry->is_hidden ||
+           entry->is_quarantined || entry->disabled_itself;
+}
+
+bool job_entry_is_disabled(const struct job_entry *entry)
+{
+    return !entry->is_enabled && !entry->disabled_itself && !entry->is_quarantined && !entry->is_hidden;
 }
 
 static void add_to_counts(struct job_index *index, const struct job_entry *entry)
 {
     index->shown += !entry->is_hidden;
+    index->disabled += job_entry_is_disabled(entry);
     index->enabled += entry->is_enabled && !entry->is_hidden;
-    index->notable[(entry - index->entries) / BLOCK] += is_notable(entry);
+    index->notable[(entry - index->entries) / BLOCK] += job_entry_is_notable(entry);
 }
 
 static void take_from_counts(struct job_index *index, const struct job_entry *entry)
 {
     index->shown -= !entry->is_hidden;
+    index->disabled -= job_entry_is_disabled(entry);
     index->enabled -= entry->is_enabled && !entry->is_hidden;
-    index->notable[(entry - index->entries) / BLOCK] -= is_notable(entry);
+    index->notable[(entry - index->entries) / BLOCK] -= job_entry_is_notable(entry);
 }
 
 static void count_all(struct job_index *index)
 {
-    index->shown = index->enabled = 0;
+    index->shown = index->enabled = index->disabled = 0;
     if (index->capacity > 0)
         memset(index->notable, 0, index->capacity / BLOCK * sizeof *index->notable);
     for (uint32_t i = 0; i < index->place_count; i++)
@@ -104,7 +111,7 @@ const struct job_entry *job_index_next_notable(const struct job_index *index, ui
             continue;
         }
         const struct job_entry *entry = &index->entries[(*cursor)++];
-        if (entry->serial != 0 && is_notable(entry))
+        if (entry->serial != 0 && job_entry_is_notable(entry))
             return entry;
     }
     return NULL;
@@ -211,8 +218,7 @@ static void take_marks(struct job_entry *entry, const struct job_marks *marks)
     entry->failures = marks->failures;
     entry->running = at_most(marks->active - marks->waiting);
     entry->is_quarantined = (marks->flags & MARKS_IS_QUARANTINED) != 0;
-    if (marks->failures == 0)
-        entry->failing_since_ms = 0;
+    entry->disabled_itself = (marks->flags & MARKS_DISABLED_ITSELF) != 0;
 }
 
 static bool is_notifier(const char *name)
@@ -246,17 +252,11 @@ static bool change_job(struct job_index *index, const struct state_change *chang
     return true;
 }
 
-/* The marks with the new number of failures follow as a change of their own. */
 static void end_run(struct job_index *index, struct job_entry *entry, const struct state_change *change)
 {
     char node[NODE_TEXT_SIZE] = "";
-    entry->is_missed =
-        change->status == RUN_SKIPPED && (change->reason == REASON_CATCHUP_WINDOW || change->reason == REASON_NO_NODE);
     if (change->status == RUN_SKIPPED)
         return;
-    if (change->status != RUN_SUCCESS && change->status != RUN_CANCELLED && entry->failing_since_ms == 0 &&
-        entry->failures == 0)
-        entry->failing_since_ms = change->scheduled_ms;
     if (change->row.size > 0 && change->row.size < sizeof node)
         memcpy(node, change->row.data, change->row.size);
     entry->node = number_for(index, node);
@@ -268,8 +268,8 @@ static void change_runs(struct job_index *index, struct job_entry *entry, const 
         take_marks(entry, &change->marks);
     else if (change->kind == CHANGE_CLOSED)
         end_run(index, entry, change);
-    else if (change->reason == REASON_CATCHUP_WINDOW)
-        entry->is_missed = true;
+    else
+        entry->has_trouble = change->count != 0;
 }
 
 bool job_index_change(struct job_index *index, const struct state_change *change)
@@ -289,7 +289,7 @@ bool job_index_change(struct job_index *index, const struct state_change *change
         return true;
     case CHANGE_MARKS:
     case CHANGE_CLOSED:
-    case CHANGE_DROPPED:
+    case CHANGE_HEALTH:
         if ((entry = job_index_find(index, change->serial)) == NULL)
             return true;
         take_from_counts(index, entry);
@@ -303,22 +303,12 @@ bool job_index_change(struct job_index *index, const struct state_change *change
 
 /* --- loading --- */
 
-/* A job whose newest run began later than its newest one that was not skipped: that run may have been missed. */
-struct suspect {
-    uint64_t serial;
-    struct id newest;
-};
-
 struct loading {
     struct job_index *index;
     uint32_t at; /* tables with the same keys are walked side by side */
-    struct suspect *suspects;
-    uint32_t suspect_count, suspect_capacity;
     enum status status;
     struct error *err;
 };
-
-enum { LATE_MS = 1000 /* usual runs are created sooner after their time */ };
 
 static bool load_job(void *arg, struct bytes key, struct bytes row)
 {
@@ -334,22 +324,6 @@ static bool load_job(void *arg, struct bytes key, struct bytes row)
     }
     entry->is_enabled = job.enabled;
     entry->is_hidden = job_name_is_hidden(job.name);
-    return true;
-}
-
-static bool suspect(struct loading *loading, uint64_t serial, const struct id *newest)
-{
-    if (loading->suspect_count == loading->suspect_capacity) {
-        uint32_t capacity = loading->suspect_capacity == 0 ? FIRST_CAPACITY : 2 * loading->suspect_capacity;
-        struct suspect *suspects = realloc(loading->suspects, capacity * sizeof *suspects);
-        if (suspects == NULL) {
-            loading->status = error_set(loading->err, STATUS_NO_MEMORY, "out of memory");
-            return false;
-        }
-        loading->suspects = suspects;
-        loading->suspect_capacity = capacity;
-    }
-    loading->suspects[loading->suspect_count++] = (struct suspect){serial, *newest};
     return true;
 }
 
@@ -375,35 +349,16 @@ static bool load_marks(void *arg, struct bytes key, struct bytes row)
     if (loading->status != STATUS_OK)
         return false;
     take_marks(entry, &marks);
-    bool is_late = !id_is_zero(&marks.newest) && id_time_ms(&marks.newest) > marks.last_run_ms + LATE_MS;
-    return !is_late || suspect(loading, serial, &marks.newest);
+    return true;
 }
 
-static bool load_range(void *arg, struct bytes key, struct bytes row)
+static bool load_health(void *arg, struct bytes key, struct bytes row)
 {
-    struct loading *loading = arg;
-    struct dropped_range range;
-    struct job_entry *entry = entry_beside(loading, load_be64(key.data));
-    loading->status = dropped_range_decode(key, row, &range, loading->err);
-    if (loading->status == STATUS_OK && entry != NULL && range.reason == REASON_CATCHUP_WINDOW &&
-        range.last_ms > entry->last_run_ms)
-        entry->is_missed = true;
-    return loading->status == STATUS_OK;
-}
-
-static enum status look_at_suspects(const struct loading *loading, struct state_view *view)
-{
-    for (uint32_t i = 0; i < loading->suspect_count; i++) {
-        struct execution_row row;
-        enum status status = state_get_execution(view, &loading->suspects[i].newest, &row, loading->err);
-        if (status == STATUS_NOT_FOUND)
-            continue; /* retention has deleted it */
-        if (status != STATUS_OK)
-            return status;
-        if (run_was_missed(row.status, row.json))
-            job_index_find(loading->index, loading->suspects[i].serial)->is_missed = true;
-    }
-    return STATUS_OK;
+    struct job_entry *entry = entry_beside(arg, load_be64(key.data));
+    (void)row;
+    if (entry != NULL)
+        entry->has_trouble = true;
+    return true;
 }
 
 enum status job_index_load(struct job_index *index, struct state_view *view, struct error *err)
@@ -411,7 +366,7 @@ enum status job_index_load(struct job_index *index, struct state_view *view, str
     static const struct {
         enum state_table table;
         state_walk walk;
-    } tables[] = {{STATE_SCHED, load_job}, {STATE_MARKS, load_marks}, {STATE_RANGES, load_range}};
+    } tables[] = {{STATE_SCHED, load_job}, {STATE_MARKS, load_marks}, {STATE_HEALTH, load_health}};
     struct loading loading = {.index = index, .status = STATUS_OK, .err = err};
     enum status status = STATUS_OK;
     job_index_deinit(index);
@@ -421,9 +376,6 @@ enum status job_index_load(struct job_index *index, struct state_view *view, str
         if (status == STATUS_OK)
             status = loading.status;
     }
-    if (status == STATUS_OK)
-        status = look_at_suspects(&loading, view);
-    free(loading.suspects);
     if (status == STATUS_OK)
         count_all(index);
     else

@@ -2,7 +2,7 @@
  * jobs. Each node makes the index from its state, at its start and after a snapshot, and then follows the changes.
  * Notifiers are not in it. Loop thread.
  *
- * It has 32 bytes for each job. To go through all of them takes some milliseconds for 1,000,000 jobs, which suits
+ * It has 24 bytes for each job. To go through all of them takes some milliseconds for 1,000,000 jobs, which suits
  * filters and the first rows of any order. What each list of the overview needs is counted, and few jobs are notable.
  */
 #ifndef CHRONOS_API_JOB_INDEX_H
@@ -11,26 +11,29 @@
 #include "state/state.h"
 
 struct job_entry {
-    uint64_t serial;          /* entries ascend by it; 0: the job is deleted */
-    int64_t last_run_ms;      /* scheduled time of the newest ended run that was not skipped; 0: none */
-    int64_t failing_since_ms; /* scheduled time of the first of `failures`; 0: not known here */
-    uint16_t failures;        /* runs that failed since the newest success; UINT16_MAX: or more */
-    uint16_t running;         /* open runs without those that wait for others of the job; UINT16_MAX: or more */
+    uint64_t serial;     /* entries ascend by it; 0: the job is deleted */
+    int64_t last_run_ms; /* scheduled time of the newest ended run that was not skipped; 0: none */
+    uint16_t failures;   /* runs that failed since the newest success; UINT16_MAX: or more */
+    uint16_t running;    /* open runs without those that wait for others of the job; UINT16_MAX: or more */
     /* For job_index_node: of the newest run that ended since the index was made. 0: not known here; the job's newest
      * run tells it, and job_index_learn_node takes it. */
     uint16_t node;
     uint8_t last_status; /* enum run_status of the run of last_run_ms; RUN_PENDING: none */
     uint8_t is_enabled : 1;
-    uint8_t is_missed : 1; /* the newest slot did not run within catchup_window */
-    uint8_t is_hidden : 1; /* lists of jobs leave it out */
+    uint8_t disabled_itself : 1;
+    uint8_t has_trouble : 1; /* a row in `health` */
+    uint8_t is_hidden : 1;   /* lists of jobs leave it out */
     uint8_t is_quarantined : 1;
 };
+bool job_entry_is_notable(const struct job_entry *entry);  /* it runs, may need attention, or is hidden */
+bool job_entry_is_disabled(const struct job_entry *entry); /* by a person; and lists have it */
 
 struct job_index {
     struct job_entry *entries;
     uint32_t place_count, capacity; /* of `entries`, with those of deleted jobs */
     uint32_t count;                 /* jobs */
     uint32_t shown, enabled;        /* jobs that lists have, and the enabled ones of them */
+    uint32_t disabled;              /* job_entry_is_disabled */
     uint16_t *notable;              /* jobs for job_index_next_notable in each block of places */
     uint64_t edits;                 /* counts up when a job is created, changed or deleted */
     char (*nodes)[NODE_TEXT_SIZE];  /* a name's number is its place + 1 */
@@ -47,7 +50,7 @@ struct job_entry *job_index_find(const struct job_index *index, uint64_t serial)
 /* All jobs, the oldest first: *cursor starts at 0, or at a serial; returns NULL at the end. Changes can move it. */
 uint32_t job_index_cursor(const struct job_index *index, uint64_t serial);
 const struct job_entry *job_index_next(const struct job_index *index, uint32_t *cursor);
-/* As job_index_next, but only jobs that run, fail, were missed or are quarantined, and hidden ones. */
+/* As job_index_next, but only notable jobs. */
 const struct job_entry *job_index_next_notable(const struct job_index *index, uint32_t *cursor);
 const char *job_index_node(const struct job_index *index, const struct job_entry *entry); /* ""; not known here */
 uint16_t job_index_node_number(const struct job_index *index, const char *name);          /* 0: no job ran there */

@@ -17,17 +17,6 @@ static const char *const on_words[] = {"success", "failed", "any", NULL}; /* enu
 
 /* --- rows --- */
 
-struct link_list {
-    uint8_t prefix[9]; /* kind and serial */
-    uint32_t count, most;
-    struct found_link {
-        uint64_t serial;
-        uint8_t on;
-    } * items;
-    struct error *err;
-    enum status status;
-};
-
 static bool take_link(void *arg, struct bytes key, struct bytes row)
 {
     struct link_list *list = arg;
@@ -38,17 +27,23 @@ static bool take_link(void *arg, struct bytes key, struct bytes row)
     list->status = link_row_decode(row, &link, list->err);
     if (list->status != STATUS_OK)
         return false;
-    list->items[list->count++] =
-        (struct found_link){load_be64((const uint8_t *)key.data + sizeof list->prefix), (uint8_t)link.on};
+    struct found_link *found = &list->items[list->count++];
+    *found = (struct found_link){.serial = load_be64((const uint8_t *)key.data + sizeof list->prefix),
+                                 .on = (uint8_t)link.on,
+                                 .collection = link.round,
+                                 .end = {(enum run_status)link.end.status, link.scheduled_ms, {{0}}}};
+    if (link.end.status == RUN_PENDING) /* level 2 collected only ends that were as asked */
+        found->end.status = link.on == LINK_ON_FAILED ? RUN_FAILED : RUN_SUCCESS;
+    if (link.execution.size == sizeof found->end.execution)
+        memcpy(&found->end.execution, link.execution.data, link.execution.size);
     return true;
 }
 
-/* The first `most` links of a job, by the age of the other job. Free *ret->items. */
-static enum status list_links(struct state_view *view, enum link_kind kind, uint64_t serial, uint32_t most,
-                              struct link_list *ret, struct error *err)
+enum status list_links(struct state_view *view, enum link_kind kind, uint64_t serial, uint32_t most,
+                       struct link_list *ret, struct error *err)
 {
     struct link_key from = link_between(kind, serial, 0);
-    *ret = (struct link_list){.most = most, .items = calloc(most, sizeof *ret->items), .err = err};
+    *ret = (struct link_list){.most = most, .items = malloc(most * sizeof *ret->items), .err = err};
     if (ret->items == NULL)
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
     memcpy(ret->prefix, from.bytes, sizeof ret->prefix);

@@ -487,7 +487,7 @@ static const struct family {
     {"chronos_job_last_success_time_seconds", "End of the job's newest successful run, since 1970 UTC.", read_success,
      true},
     {"chronos_job_last_duration_seconds", "Time from start to end of the job's newest run.", read_duration, true},
-    {"chronos_job_failures", "Runs of the job that failed since its newest success.", read_failures, false},
+    {"chronos_job_failures", "Results of the job that failed since its newest success.", read_failures, false},
     {"chronos_job_next_run_time_seconds", "The job's next due time, since 1970 UTC.", read_next, true},
 };
 enum { FAMILY_COUNT = sizeof families / sizeof families[0] };
@@ -535,5 +535,26 @@ bool job_metrics_write(const struct job_metrics *metrics, struct scheduler *sche
     for (; at->family < FAMILY_COUNT; *at = (struct job_metrics_place){.family = at->family + 1})
         if (!write_family(metrics, scheduler, at, size_max, out))
             return false;
+    return true;
+}
+
+bool job_metrics_write_health(const struct job_metrics *metrics, const struct health_reader *reader,
+                              struct state_view *view, struct job_metrics_place *at, size_t size_max,
+                              struct buffer *out)
+{
+    if (at->serial == 0)
+        buffer_append_string(
+            out, "# HELP chronos_job_health 1, with the job's health in the label.\n# TYPE chronos_job_health gauge\n");
+    for (uint32_t i = place_of(metrics, at->serial); i < metrics->count; i++) {
+        const struct figures *job = metrics->items[i];
+        struct job_health health;
+        struct error ignored; /* the job was just deleted, or other reads report the damage */
+        at->serial = job->serial;
+        if (out->size >= size_max)
+            return false;
+        if (job_health_read(reader, view, job->serial, &health, &ignored) == STATUS_OK)
+            buffer_appendf(out, "chronos_job_health{job=\"%s\",job_name=\"%s\",health=\"%s\"} 1\n", job->name,
+                           job->name, health_name(health.state));
+    }
     return true;
 }

@@ -3,7 +3,7 @@
 #ifndef CHRONOS_API_JOB_METRICS_H
 #define CHRONOS_API_JOB_METRICS_H
 
-#include "scheduler/scheduler.h"
+#include "api/job_health.h"
 
 struct job_metrics;
 
@@ -25,5 +25,9 @@ struct job_metrics_place {
 /* Appends samples until `out` has `size_max` bytes. False: there are more. */
 bool job_metrics_write(const struct job_metrics *metrics, struct scheduler *scheduler, struct job_metrics_place *at,
                        size_t size_max, struct buffer *out);
+/* The same for the health of the jobs, after job_metrics_write has returned true. */
+bool job_metrics_write_health(const struct job_metrics *metrics, const struct health_reader *reader,
+                              struct state_view *view, struct job_metrics_place *at, size_t size_max,
+                              struct buffer *out);
 
 #endif

@@ -29,8 +29,8 @@ enum status job_overview_append(const struct attention_reader *reader, struct st
     json_string_bytes(&w, words.data, words.size);
     buffer_deinit(&words);
     buffer_append_string(out, ",\"attention\":");
-    status = attention_write(reader, view, serial, 0, &attention, out, err);
-    buffer_append_string(out, attention.kind == ATTENTION_NONE ? "null" : "}");
+    status = attention_write(reader, view, serial, &attention, out, err);
+    buffer_append_string(out, attention.is_needed ? "}" : "null");
     return status;
 }
 
@@ -99,9 +99,10 @@ enum status list_overview_append(const struct list_overview *overview, struct st
 void list_overview_finish(struct list_overview *overview, struct api *api, struct buffer *out)
 {
     const struct attention_scan *scan = &overview->scan;
-    buffer_appendf(
-        out, ",\"counts\":{\"all\":%u,\"attention\":%u,\"running\":%u,\"paused\":%u},\"tags\":", scan->counts.jobs,
-        scan->counts.attention, scan->counts.running_jobs, scan->counts.jobs - scan->counts.enabled);
+    buffer_appendf(out, ",\"counts\":{\"all\":%u,\"attention\":%u,\"running\":%u,\"paused\":%u", scan->counts.jobs,
+                   scan->counts.attention, scan->counts.running_jobs, scan->counts.jobs - scan->counts.enabled);
+    attention_scan_append_health(scan, out);
+    buffer_append_string(out, "},\"tags\":");
     buffer_append(out, overview->tags.data, overview->tags.size);
     if (overview->reads_tags && scope_is_all(&scan->scope))
         all_tags_learn(api, &overview->tags, overview->edits, overview->tags_took_ns);

@@ -39,6 +39,7 @@ static enum status read_run(struct state_view *view, const struct id *run, struc
         return error_set(err, STATUS_CONFLICT, "a message cannot be repeated");
     ret->serial = row.serial;
     ret->cause.scheduled_ms = row.scheduled_ms;
+    ret->round = id_is_zero(&row.round) ? *run : row.round;
     buffer_clear(overrides);
     buffer_append(overrides, row.overrides.data, row.overrides.size);
     return overrides->failed == STATUS_OK ? read_answer(&row, ret, err)

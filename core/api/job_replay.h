@@ -5,6 +5,7 @@
 #include "api/api_internal.h"
 
 struct job_replay {
+    struct id round;            /* of the run */
     struct trigger_cause cause; /* version, executor and scheduled time of the run */
     struct id job;
     uint64_t serial;

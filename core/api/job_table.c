@@ -109,22 +109,26 @@ static const char *const after_last_words[] = {"disable", "delete", "delete_on_s
     X("grace", DURATION(SECONDS, 7 * DAYS), "5m",                                                                      \
       "How late a ping may come. Without one, the run fails with the reason `no_ping`.")
 
-#define ANSWER_FIELDS(X)                                                                                                \
-    X("id", ANSWER, NULL, "Begins with `job_`. It never changes, and no other job gets it.")                            \
-    X("version", ANSWER, NULL, "Starts at 1 and grows by 1 with each change.")                                          \
-    X("disabled_reason", ANSWER, NULL,                                                                                  \
-      "Why the job is disabled: `user`, `ended` (after its last time), `max_runs`, `failures` or `quarantined`.")       \
-    X("quarantined", ANSWER, NULL,                                                                                      \
-      "If its runs crashed their executor twice within 24 hours: since when, and what crashed. Enabling it ends that.") \
-    X("created_at", ANSWER, NULL, "Time of creation.")                                                                  \
-    X("updated_at", ANSWER, NULL, "Time of the last change.")                                                           \
-    X("updated_by", ANSWER, NULL, "Name of the token with which it was changed; `null` if none was needed.")            \
-    X("next_run", ANSWER, NULL, "When the job runs next; `null` if it is disabled or has no further time.")             \
-    X("last_run", ANSWER, NULL, "Scheduled time of the newest run that ended and was not skipped.")                     \
-    X("last_status", ANSWER, NULL, "Status of that run.")                                                               \
-    X("running", ANSWER, NULL, "Number of runs that are going.")                                                        \
-    X("ping_url", ANSWER, NULL, "Where the work of a job with `ping` reports. A new job that brings one keeps it.")     \
-    X("held", ANSWER, NULL, "Why this node cannot read the schedule, for example a missing time zone file.")            \
+#define ANSWER_FIELDS(X)                                                                                                     \
+    X("id", ANSWER, NULL, "Begins with `job_`. It never changes, and no other job gets it.")                                 \
+    X("version", ANSWER, NULL, "Starts at 1 and grows by 1 with each change.")                                               \
+    X("disabled_reason", ANSWER, NULL,                                                                                       \
+      "Why the job is disabled: `user`, `ended` (after its last time), `max_runs`, `failures` or `quarantined`.")            \
+    X("quarantined", ANSWER, NULL,                                                                                           \
+      "If its runs crashed their executor twice within 24 hours: since when, and what crashed. Enabling it ends that.")      \
+    X("created_at", ANSWER, NULL, "Time of creation.")                                                                       \
+    X("updated_at", ANSWER, NULL, "Time of the last change.")                                                                \
+    X("updated_by", ANSWER, NULL, "Name of the token with which it was changed; `null` if none was needed.")                 \
+    X("next_run", ANSWER, NULL, "When the job runs next; `null` if it is disabled or has no further time.")                  \
+    X("last_run", ANSWER, NULL, "Scheduled time of the newest run that ended and was not skipped.")                          \
+    X("last_status", ANSWER, NULL, "Status of that run.")                                                                    \
+    X("running", ANSWER, NULL, "Number of runs that are going.")                                                             \
+    X("ping_url", ANSWER, NULL, "Where the work of a job with `ping` reports. A new job that brings one keeps it.")          \
+    X("held", ANSWER, NULL, "Why this node cannot read the schedule, for example a missing time zone file.")                 \
+    X("health", ANSWER, NULL,                                                                                                \
+      "Its [health](when-jobs-fail.md#health): `state`, `reason`, `since` and the `execution` to look at.")                  \
+    X("join", ANSWER, NULL,                                                                                                  \
+      "Of a [join](dependencies-between-jobs.md#after-several-jobs): the parents that it has, and those that it waits for.") \
     X("warnings", ANSWER, NULL, "After a change: what is allowed in the job, but often not meant.")
 
 #define RETRY_FIELDS(X)                                                                                                \

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/job_join.h"
 #include "api/job_links.h"
 #include "api/job_overview.h"
 #include "api/masks.h"
@@ -68,6 +69,8 @@ static const char *const job_field_names[] = {"id",
                                               "running",
                                               "next_run",
                                               "held",
+                                              "health",
+                                              "join",
                                               "last_scheduled_time",
                                               "next_scheduled_time",
                                               NULL};
@@ -99,9 +102,16 @@ static void append_text(struct buffer *out, const char *key, const char *text)
     json_string(&w, text);
 }
 
+void job_ping_url(const struct api *api, const char *key, char out[PING_URL_TEXT_SIZE])
+{
+    struct bytes base = config_public_url(api->config.config);
+    (void)snprintf(out, PING_URL_TEXT_SIZE, "%.*s/ping/%s", (int)base.size, (const char *)base.data,
+                   key); /* both have limits */
+}
+
 /* What a job has besides its document. Whoever knows ping_url can report runs, so viewers do not see it. */
-static enum status append_links(struct state_view *view, uint64_t serial, enum plugin_reader reader, struct buffer *out,
-                                struct error *err)
+static enum status append_links(const struct api *api, struct state_view *view, uint64_t serial,
+                                enum plugin_reader reader, struct buffer *out, struct error *err)
 {
     struct job_spec spec;
     enum status status = depends_append(view, serial, out, err);
@@ -109,9 +119,9 @@ static enum status append_links(struct state_view *view, uint64_t serial, enum p
         status = state_get_spec(view, serial, &spec, err);
     if (status != STATUS_OK || reader != PLUGIN_READER_KNOWN || spec.rules.ping_key.size == 0)
         return status;
-    buffer_append_string(out, ",\"ping_url\":\"/ping/");
-    buffer_append_string(out, spec.rules.ping_key.data);
-    buffer_append_char(out, '"');
+    char url[PING_URL_TEXT_SIZE];
+    job_ping_url(api, spec.rules.ping_key.data, url);
+    append_text(out, "ping_url", url);
     return STATUS_OK;
 }
 
@@ -174,8 +184,9 @@ enum status job_write_stored(const struct api *api, struct state_view *view, con
         buffer_append_string(out, ",\"quarantined\":");
         status = quarantine_write(&w, view, serial, err);
     }
-    return status == STATUS_OK && (marks.flags & MARKS_HAS_MORE) != 0 ? append_links(view, serial, reader, out, err)
-                                                                      : status;
+    return status == STATUS_OK && (marks.flags & MARKS_HAS_MORE) != 0
+               ? append_links(api, view, serial, reader, out, err)
+               : status;
 }
 
 void job_write_next(const struct api *api, uint64_t serial, struct buffer *out)
@@ -191,21 +202,44 @@ void job_write_next(const struct api *api, uint64_t serial, struct buffer *out)
     buffer_append_char(out, '}');
 }
 
-static enum status write_for(struct api *api, struct state_view *view, const struct id *id, const struct job_row *row,
-                             enum plugin_reader reader, struct buffer *out, struct error *err)
+static enum status append_health(const struct api *api, const struct caller *caller, struct state_view *view,
+                                 uint64_t serial, bool is_enabled, struct buffer *out, struct error *err)
 {
-    uint64_t serial = row->serial;
+    struct state_view own = {.state = NULL};
+    struct health_reader reader;
+    if (!health_reader_init(&reader, api->config.scheduler, cluster_wall_ms(api->config.cluster), &caller->scope))
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    bool needs_view = view == NULL && (!is_enabled || reader.pause_count > 0);
+    enum status status = needs_view ? state_view_begin(cluster_state(api->config.cluster), &own, err) : STATUS_OK;
+    if (status == STATUS_OK)
+        status = job_health_append(&reader, needs_view ? &own : view, serial, out, err);
+    if (needs_view)
+        state_view_end(&own);
+    health_reader_deinit(&reader);
+    return status;
+}
+
+static enum status write_for(struct api *api, const struct caller *caller, struct state_view *view, const struct id *id,
+                             const struct job_row *row, enum plugin_reader reader, struct buffer *out,
+                             struct error *err)
+{
+    const uint64_t serial = row->serial;
+    const bool has_health = serial != 0 && !caller->is_old_chronosctl;
     enum status status = job_write_stored(api, view, id, row, reader, out, err);
+    if (status == STATUS_OK && has_health)
+        status = append_health(api, caller, view, serial, row->enabled, out, err);
+    if (status == STATUS_OK && has_health && view != NULL)
+        status = job_join_append(view, serial, out, err);
     if (status != STATUS_OK)
         return status;
     job_write_next(api, serial, out);
     return out->failed == STATUS_OK ? STATUS_OK : error_set(err, out->failed, "the answer is too large");
 }
 
-enum status job_write(struct api *api, struct state_view *view, const struct id *id, const struct job_row *row,
-                      struct buffer *out, struct error *err)
+enum status job_write(struct api *api, const struct caller *caller, struct state_view *view, const struct id *id,
+                      const struct job_row *row, struct buffer *out, struct error *err)
 {
-    return write_for(api, view, id, row, PLUGIN_READER_KNOWN, out, err);
+    return write_for(api, caller, view, id, row, PLUGIN_READER_KNOWN, out, err);
 }
 
 /* --- selecting fields --- */
@@ -349,8 +383,7 @@ struct job_answer {
 static enum status append_overview(const struct api *api, struct state_view *view, uint64_t serial, struct buffer *out,
                                    struct error *err)
 {
-    const struct attention_reader reader = {
-        .registry = api->config.registry, .reader = job_reader(api), .now_ms = cluster_wall_ms(api->config.cluster)};
+    struct attention_reader reader;
     struct job_spec spec;
     struct schedule *schedule = NULL;
     struct error ignored; /* `held` has the reason */
@@ -360,7 +393,10 @@ static enum status append_overview(const struct api *api, struct state_view *vie
     if (scheduler_compile(api->config.scheduler, &spec, &schedule, &ignored) != STATUS_OK)
         schedule = NULL;
     out->size--; /* the closing brace */
-    status = job_overview_append(&reader, view, serial, schedule, out, err);
+    status = attention_reader_init(&reader, api, &api->caller.scope)
+                 ? job_overview_append(&reader, view, serial, schedule, out, err)
+                 : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    health_reader_deinit(&reader.health);
     buffer_append_char(out, '}');
     schedule_free(schedule);
     return status;
@@ -386,7 +422,7 @@ static enum status read_job(struct api *api, const struct http_request *request,
         serial = row.serial;
         etag_header(row.version, ret->etag);
         if (!ret->not_modified)
-            status = write_for(api, &view, &id, &row, job_reader(api), &ret->body, err);
+            status = write_for(api, &api->caller, &view, &id, &row, job_reader(api), &ret->body, err);
         if (status == STATUS_OK && ret->has_overview && !ret->not_modified)
             status = append_overview(api, &view, serial, &ret->body, err);
     }

@@ -20,6 +20,10 @@ must_use enum status job_write_stored(const struct api *api, struct state_view *
 enum plugin_reader job_reader(const struct api *api);
 void job_write_next(const struct api *api, uint64_t serial, struct buffer *out);
 
+enum { PING_URL_TEXT_SIZE = PUBLIC_URL_MAX + sizeof "/ping/" + PING_KEY_MAX };
+void job_ping_url(const struct api *api, const char *key,
+                  char out[PING_URL_TEXT_SIZE]); /* a path without server.public_url */
+
 bool job_is_notifier(struct bytes document); /* a stored one */
 /* A notifier, or the job of the backups: no list of jobs has them, because users cannot create or change them as jobs.
  */

@@ -35,6 +35,9 @@ struct list {
     struct list_overview *overview; /* NULL: neither the order nor the answer needs it */
     bool shows_overview;
     struct job_filter filter;
+    struct health_reader health;
+    uint32_t wanted_health; /* a bit for each state; 0: any */
+    bool shows_health;
     struct job_fields fields;
     bool wants_next; /* a selected field comes from the scheduler */
     struct buffer scratch;
@@ -65,6 +68,7 @@ static void discard(void *data)
 {
     struct list *list = data;
     list_overview_free(list->overview);
+    health_reader_deinit(&list->health);
     free(list->candidates);
     free(list->keys);
     free(list->found);
@@ -147,6 +151,8 @@ static enum status write_stored(struct list *list, const struct job_key *key, co
     struct buffer *whole = list->fields.count > 0 ? &list->scratch : out;
     buffer_clear(&list->scratch);
     enum status status = job_write_stored(list->api, list->view, &key->id, row, list->reader, whole, list->err);
+    if (status == STATUS_OK && list->shows_health)
+        status = job_health_append(&list->health, list->view, row->serial, whole, list->err);
     if (status != STATUS_OK || whole == out)
         return status;
     buffer_append_char(whole, '}');
@@ -163,6 +169,17 @@ static bool selects_runs(const struct job_filter *filter)
     return filter->has_status || filter->node[0] != '\0';
 }
 
+static enum status matches_runs(struct list *list, uint64_t serial, bool *ret)
+{
+    struct job_health health;
+    enum status status = job_filter_matches_run(&list->filter, list->view, serial, ret, list->err);
+    if (status != STATUS_OK || !*ret || list->wanted_health == 0)
+        return status;
+    status = job_health_read(&list->health, list->view, serial, &health, list->err);
+    *ret = status == STATUS_OK && (list->wanted_health >> health.state & 1) != 0;
+    return status;
+}
+
 static enum status add_job(struct list *list, const struct job_key *key, struct buffer *out)
 {
     struct job_row row;
@@ -172,8 +189,8 @@ static enum status add_job(struct list *list, const struct job_key *key, struct 
         return error_set(list->err, STATUS_CORRUPT, "a job's name leads to no job");
     if (status == STATUS_OK)
         status = job_filter_matches(&list->filter, &row, &wanted, list->err);
-    if (status == STATUS_OK && wanted && selects_runs(&list->filter)) {
-        status = job_filter_matches_run(&list->filter, list->view, row.serial, &wanted, list->err);
+    if (status == STATUS_OK && wanted && (selects_runs(&list->filter) || list->wanted_health != 0)) {
+        status = matches_runs(list, row.serial, &wanted);
         if (status == STATUS_OK)
             status = state_get_job(list->view, &key->id, &row, list->err); /* the look has ended the loan of its text */
     }
@@ -340,7 +357,7 @@ static bool ask_order(struct list *list)
         .status = list->filter.status,
         .node = list->filter.node,
         .from = list->page.cursor_size > 0 ? read_item(list->page.cursor) : JOB_ORDER_BEGIN,
-        .most = job_filter_reads_jobs(&list->filter) ? SCAN_ROWS_MAX : list->page.limit,
+        .most = job_filter_reads_jobs(&list->filter) || list->wanted_health != 0 ? SCAN_ROWS_MAX : list->page.limit,
     };
     list->candidates = calloc(query.most, sizeof *list->candidates);
     if (list->candidates == NULL)
@@ -370,7 +387,7 @@ static enum status choose_by_state(struct list *list)
         return error_set(list->err, STATUS_NO_MEMORY, "out of memory");
     for (uint32_t i = 0; i < count; i++) {
         const struct order_item item =
-            is_urgent ? (struct order_item){-(int64_t)scan->candidates[i].failures, scan->candidates[i].serial}
+            is_urgent ? (struct order_item){-(int64_t)scan->candidates[i].urgency, scan->candidates[i].serial}
                       : (struct order_item){0, scan->running[i]};
         if (order_compare(item, from) >= 0)
             list->candidates[list->candidate_count++] = item;
@@ -533,13 +550,31 @@ static enum status read_page_query(const struct http_request *request, struct li
     return error_set(err, STATUS_MALFORMED, "this cursor belongs to another list; start without a cursor");
 }
 
-static bool selects_next(const struct job_fields *fields)
+static bool selects(const struct job_fields *fields, const char *name)
 {
     for (uint32_t i = 0; i < fields->count; i++)
-        if (strcmp(fields->names[i], "next_run") == 0 || strcmp(fields->names[i], "next_scheduled_time") == 0 ||
-            strcmp(fields->names[i], "held") == 0)
+        if (strcmp(fields->names[i], name) == 0)
             return true;
     return false;
+}
+
+static bool selects_next(const struct job_fields *fields)
+{
+    return selects(fields, "next_run") || selects(fields, "next_scheduled_time") || selects(fields, "held");
+}
+
+static enum status read_health(const struct http_request *request, struct list *list, struct error *err)
+{
+    const struct api *api = list->api;
+    char text[FILTER_TEXT_SIZE];
+    enum status status = query_text(request, "health", text, sizeof text, err);
+    if (status == STATUS_OK && text[0] != '\0')
+        status = health_list_parse(text, &list->wanted_health, err);
+    list->shows_health = list->fields.count > 0 ? selects(&list->fields, "health") : !api->caller.is_old_chronosctl;
+    if (status == STATUS_OK && !health_reader_init(&list->health, api->config.scheduler,
+                                                   cluster_wall_ms(api->config.cluster), &list->filter.scope))
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return status;
 }
 
 static bool is_order_ready(struct api *api, uint64_t with_nodes)
@@ -557,8 +592,8 @@ static void wait_for_order(struct api *api, const struct http_request *request, 
 
 void handle_job_list(void *arg, const struct http_request *request, const struct route_match *match)
 {
-    static const char *const known[] = {"limit", "cursor", "sort", "fields", "state", "overview", JOB_FILTER_PARAMETERS,
-                                        NULL};
+    static const char *const known[] = {
+        "limit", "cursor", "sort", "fields", "state", "overview", "health", JOB_FILTER_PARAMETERS, NULL};
     struct api *api = arg;
     struct error err;
     struct list *list = calloc(1, sizeof *list);
@@ -581,6 +616,8 @@ void handle_job_list(void *arg, const struct http_request *request, const struct
         status = job_fields_parse(request, &list->fields, &err);
     if (status == STATUS_OK)
         status = read_overview(request, list, &err);
+    if (status == STATUS_OK)
+        status = read_health(request, list, &err);
     list->wants_next = status == STATUS_OK && selects_next(&list->fields);
     if (status == STATUS_OK)
         status = read_page_query(request, list, &err);

@@ -299,9 +299,26 @@ static void write_node(struct api *api, struct buffer *out)
     select_jobs(api, out);
 }
 
+/* False: there is more. */
+static bool write_job_health(struct api *api, struct job_metrics_place *at, struct buffer *out)
+{
+    static const struct scope all;
+    struct state_view view = {.state = NULL};
+    struct health_reader reader;
+    struct error ignored; /* select_jobs has logged it */
+    bool is_last = true;
+    if (health_reader_init(&reader, api->config.scheduler, cluster_wall_ms(api->config.cluster), &all) &&
+        state_view_begin(cluster_state(api->config.cluster), &view, &ignored) == STATUS_OK)
+        is_last = job_metrics_write_health(api->job_metrics, &reader, &view, at, METRICS_PIECE_MAX, out);
+    state_view_end(&view);
+    health_reader_deinit(&reader);
+    return is_last;
+}
+
 bool metrics_write(struct api *api, struct job_metrics_place *at, struct buffer *out)
 {
     if (at->family == 0 && at->serial == 0)
         write_node(api, out);
-    return job_metrics_write(api->job_metrics, api->config.scheduler, at, METRICS_PIECE_MAX, out);
+    return job_metrics_write(api->job_metrics, api->config.scheduler, at, METRICS_PIECE_MAX, out) &&
+           write_job_health(api, at, out);
 }

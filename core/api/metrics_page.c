@@ -2,7 +2,8 @@
  * on time. */
 #include <stdlib.h>
 
-#include "api/api_internal.h"
+#include "api/attention_scan.h"
+#include "api/notifier_health.h"
 
 static const char text_format[] = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -53,7 +54,7 @@ static void on_drained(void *arg)
     (void)uv_idle_start(&page->idle, send_piece); /* fails only without a callback */
 }
 
-static void begin(struct api *api, const struct http_request *request, struct job_metrics_place at,
+static void begin(struct api *api, const struct operation *operation, struct job_metrics_place at,
                   struct bytes first_piece)
 {
     struct metrics_page *page = calloc(1, sizeof *page);
@@ -64,36 +65,92 @@ static void begin(struct api *api, const struct http_request *request, struct jo
                                        .unsent_max = 2 * METRICS_PIECE_MAX,
                                        .is_cut_by_drain = true};
     if (page == NULL) {
-        answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
+        answer_problem(api, operation->token, operation->request_id, STATUS_NO_MEMORY, "", NULL);
         return;
     }
-    *page = (struct metrics_page){.api = api, .token = request->token, .at = at};
+    *page = (struct metrics_page){.api = api, .token = operation->token, .at = at};
     (void)uv_idle_init(api->config.loop, &page->idle); /* always 0 */
     page->idle.data = page;
-    if (!http_stream_begin(api->server, request->token, &head, &stream)) {
+    if (!http_stream_begin(api->server, operation->token, &head, &stream)) {
         on_closed(page);
         return;
     }
-    http_stream_send(api->server, request->token, first_piece);
+    http_stream_send(api->server, operation->token, first_piece);
     on_drained(page);
+}
+
+/* --- health, which is read on the thread pool first --- */
+
+struct health_metrics {
+    struct attention_scan scan;
+    struct buffer text;
+};
+
+static void discard(void *data)
+{
+    struct health_metrics *metrics = data;
+    attention_scan_deinit(&metrics->scan);
+    buffer_deinit(&metrics->text);
+    free(metrics);
+}
+
+static void write_notifier(void *arg, const char *name, const struct job_health *health)
+{
+    buffer_appendf(arg, "chronos_notifier_failing{notifier=\"%s\"} %d\n", name, health_needs_attention(health->state));
+}
+
+static enum status read_health(void *data, struct state_view *view, struct buffer *unused, struct error *err)
+{
+    struct health_metrics *metrics = data;
+    struct buffer *out = &metrics->text;
+    (void)unused;
+    enum status status = attention_scan_read(&metrics->scan, view, err);
+    if (status != STATUS_OK)
+        return status;
+    buffer_append_string(out,
+                         "# HELP chronos_jobs_by_health Jobs with this health.\n# TYPE chronos_jobs_by_health gauge\n");
+    for (int state = 0; state < HEALTH_COUNT; state++)
+        buffer_appendf(out, "chronos_jobs_by_health{health=\"%s\"} %u\n", health_name((enum health_state)state),
+                       metrics->scan.counts.health[state]);
+    buffer_append_string(
+        out,
+        "# HELP chronos_notifier_failing 1 while the notifier can't deliver.\n# TYPE chronos_notifier_failing gauge\n");
+    return notifiers_walk_health(view, write_notifier, out, err);
+}
+
+/* If the pool is overloaded, the page lacks only these metrics: the others are needed most then. */
+static void on_health(struct operation *operation, enum status status, const struct error *err)
+{
+    struct api *api = operation->api;
+    struct health_metrics *metrics = operation->data;
+    struct job_metrics_place at = {.family = 0};
+    (void)status;
+    (void)err;
+    if (metrics_write(api, &at, &metrics->text))
+        answer_bytes(api, operation->token, 200, text_format, &metrics->text, NULL);
+    else
+        begin(api, operation, at, buffer_bytes(&metrics->text));
+    operation_end(operation);
 }
 
 void handle_metrics(void *arg, const struct http_request *request, const struct route_match *match)
 {
     struct api *api = arg;
-    struct buffer body;
-    struct job_metrics_place at = {.family = 0};
     (void)match;
     if (!api->config.config->metrics.enabled) {
         answer_problem(api, request->token, request->request_id, STATUS_NOT_FOUND,
                        "metrics are switched off (metrics.enabled)", NULL);
         return;
     }
-    buffer_init(&body, 2 * METRICS_PIECE_MAX);
-    if (metrics_write(api, &at, &body)) {
-        answer_bytes(api, request->token, 200, text_format, &body, NULL);
+    struct health_metrics *metrics = calloc(1, sizeof *metrics);
+    if (metrics == NULL || !attention_scan_begin(&metrics->scan, api, true)) {
+        if (metrics != NULL)
+            discard(metrics);
+        answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
         return;
     }
-    begin(api, request, at, buffer_bytes(&body));
-    buffer_deinit(&body);
+    buffer_init(&metrics->text, 2 * METRICS_PIECE_MAX);
+    struct operation *operation = operation_begin(api, request, NULL, metrics, discard);
+    if (operation != NULL)
+        scan_for(operation, read_health, on_health);
 }

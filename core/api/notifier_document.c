@@ -1,5 +1,6 @@
 #include "api/notifier_document.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "api/job_fields.h"
@@ -7,12 +8,13 @@
 #include "api/resource_document.h"
 #include "base/clock.h"
 #include "base/scalar.h"
+#include "state/level.h"
 #include "state/members.h"
 
 enum { GROUP_WAIT_MS = 10000, GROUP_WAIT_MS_MAX = 300000 };
-enum { TOLD_FIRST = EVENT_FAILED, TOLD_LAST = EVENT_SILENT }; /* the events that notifiers tell */
+enum { RETRY_FIRST_MS = 5000, RETRY_LAST_MS = 300000 };
 
-static const char *const own_names[] = {"on", "repeat", "group_wait", NULL};
+static const char *const own_names[] = {"on", "repeat", "group_wait", "output", NULL};
 
 static bool is_among(const char *word, const char *const *words)
 {
@@ -23,28 +25,39 @@ static bool is_among(const char *word, const char *const *words)
 
 /* --- fields of its own --- */
 
-static int64_t event_bit(const char *name)
+const char *notifier_event_name(uint32_t kind)
 {
-    for (int kind = TOLD_FIRST; kind <= TOLD_LAST; kind++)
-        if (strcmp(job_event_name((enum job_event)kind), name) == 0)
-            return INT64_C(1) << kind;
-    return 0;
+    bool is_chosen = job_event_is_message((enum job_event)kind) && kind != EVENT_NONE && kind != EVENT_DELETED;
+    return is_chosen ? job_event_name((enum job_event)kind) : NULL;
 }
 
-static int64_t read_events(const struct fields *fields)
+/* Of the event with this name; NULL: of all. */
+static int64_t event_bits(const char *name)
+{
+    int64_t bits = 0;
+    for (uint32_t kind = 0; kind < EVENT_COUNT; kind++)
+        if (notifier_event_name(kind) != NULL && (name == NULL || strcmp(notifier_event_name(kind), name) == 0))
+            bits |= INT64_C(1) << kind;
+    return bits;
+}
+
+/* The bit of `deleted` says that the list was made at level 3: see notifier_events. */
+static int64_t read_events(const struct fields *fields, uint32_t level)
 {
     const cJSON *list = field_get(fields, "on"), *event;
-    int64_t tells = 0;
-    for (int kind = TOLD_FIRST; list == NULL && kind <= TOLD_LAST; kind++)
-        tells |= INT64_C(1) << kind;
+    const int64_t held = INT64_C(1) << EVENT_HELD;
+    int64_t tells = list == NULL ? event_bits(NULL) & ~(level < LEVEL_ROUNDS ? held : 0) : 0;
     cJSON_ArrayForEach(event, list) {
-        int64_t bit = cJSON_IsString(event) ? event_bit(event->valuestring) : 0;
+        int64_t bit = cJSON_IsString(event) ? event_bits(event->valuestring) : 0;
         tells = bit != 0 && tells >= 0 ? tells | bit : -1;
     }
+    if (tells > 0 && (tells & held) != 0 && level < LEVEL_ROUNDS)
+        field_refuse(fields, "on", "\"held\" " JOB_NEEDS_LEVEL_3);
     if (tells > 0 && (list == NULL || cJSON_IsArray(list)))
-        return tells;
-    field_refuse(fields, "on",
-                 "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\" and \"silent\"");
+        return tells | (level >= LEVEL_ROUNDS ? INT64_C(1) << EVENT_DELETED : 0);
+    field_refuse(
+        fields, "on",
+        "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\", \"silent\" and \"held\"");
     return 0;
 }
 
@@ -74,10 +87,13 @@ static void refuse_job_fields(const struct fields *fields)
 /* Moves the members that notifiers share with jobs, and gives the rest. NULL: out of memory. */
 static cJSON *make_job(cJSON *input, const char *name)
 {
-    static const char how[] =
-        "{\"schedule\":\"@manually\",\"concurrency\":\"allow\",\"timeout\":\"1m\","
-        "\"retry_policy\":{\"max_attempts\":5,\"initial_interval\":\"5s\",\"max_interval\":\"5m\","
-        "\"multiplier\":4}}";
+    const uint32_t divisor = config_wait_divisor();
+    char how[256];
+    (void)snprintf(how, sizeof how,
+                   "{\"schedule\":\"@manually\",\"concurrency\":\"allow\",\"timeout\":\"1m\","
+                   "\"retry_policy\":{\"max_attempts\":5,\"initial_interval\":\"%ums\",\"max_interval\":\"%ums\","
+                   "\"multiplier\":4}}",
+                   RETRY_FIRST_MS / divisor, RETRY_LAST_MS / divisor);
     cJSON *job = cJSON_Parse(how);
     bool done = job != NULL && cJSON_AddStringToObject(job, "name", name) != NULL;
     for (cJSON *member = input->child, *next; member != NULL && done; member = next) {
@@ -117,12 +133,14 @@ static void write_text(struct notifier_document *document, const char *name)
     json_object_begin(&w);
     json_key(&w, "on");
     json_array_begin(&w);
-    for (int kind = TOLD_FIRST; kind <= TOLD_LAST; kind++)
-        if ((rules->tells >> kind & 1) != 0)
-            json_string(&w, job_event_name((enum job_event)kind));
+    for (uint32_t kind = 0; kind < EVENT_COUNT; kind++)
+        if ((rules->tells >> kind & 1) != 0 && notifier_event_name(kind) != NULL)
+            json_string(&w, notifier_event_name(kind));
     json_array_end(&w);
     json_member_bool(&w, "repeat", rules->tells_repeats != 0);
     json_member_duration(&w, "group_wait", rules->group_wait_ms);
+    if (rules->tells_output)
+        json_member_bool(&w, "output", true);
     json_object_end(&w);
     if (own.failed == STATUS_OK) {
         size_t begin = sizeof front - 1 + strlen(name);
@@ -163,9 +181,12 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
     if (strlen(name) > NOTIFIER_NAME_MAX)
         field_errors_add(errors, "/name", "has at most %d bytes", NOTIFIER_NAME_MAX);
     refuse_job_fields(&fields);
-    struct job_rules rules = {.tells = read_events(&fields),
+    struct job_rules rules = {.tells = read_events(&fields, defaults->feature_level),
+                              .tells_output = field_bool(&fields, "output", false),
                               .tells_repeats = field_bool(&fields, "repeat", false),
                               .group_wait_ms = read_group_wait(&fields)};
+    if (rules.tells_output && defaults->feature_level < LEVEL_ROUNDS)
+        field_refuse(&fields, "output", JOB_NEEDS_LEVEL_3);
     if (errors->count > 0)
         return false;
     document.input = make_job(input, name);
@@ -199,8 +220,8 @@ void notifier_document_deinit(struct notifier_document *document)
 
 bool notifier_document_show(const cJSON *document, struct buffer *out)
 {
-    static const char *const shown[] = {"description", "on",     "tags",       "executor",
-                                        "config",      "repeat", "group_wait", NULL};
+    static const char *const shown[] = {"description", "on",         "tags",   "executor", "config",
+                                        "repeat",      "group_wait", "output", NULL};
     const cJSON *name = cJSON_GetObjectItemCaseSensitive(document, "name");
     if (!cJSON_IsString(name) || strncmp(name->valuestring, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) != 0)
         return false;

@@ -7,6 +7,7 @@
 #include "api/job_rights.h"
 #include "api/masks.h"
 #include "api/notifier_document.h"
+#include "api/notifier_health.h"
 #include "api/resource.h"
 #include "api/resource_users.h"
 
@@ -49,6 +50,19 @@ static enum status show_notifier(const struct api *api, struct bytes document, e
         status = error_set(err, STATUS_CORRUPT, "a stored notifier has no name of one");
     cJSON_Delete(json);
     return status;
+}
+
+static enum status add_health(struct json_writer *w, struct state_view *view, const char *name, struct bytes document,
+                              const struct resource_reader *reader, struct error *err)
+{
+    struct job_health health;
+    (void)document;
+    enum status status = reader->is_old_chronosctl ? STATUS_NOT_FOUND : notifier_health_read(view, name, &health, err);
+    if (status != STATUS_OK)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    json_key(w, "health");
+    job_health_json(&health, w);
+    return STATUS_OK;
 }
 
 static void refuse(struct resource_next *next, enum status code, bool is_final)
@@ -163,7 +177,8 @@ static const struct resource_type notifiers = {.noun = "notifier",
                                                .most = NOTIFIERS_MAX,
                                                .get = get_notifier,
                                                .build = build_notifier,
-                                               .show = show_notifier};
+                                               .show = show_notifier,
+                                               .add = add_health};
 
 void handle_notifier_list(void *arg, const struct http_request *request, const struct route_match *match)
 {

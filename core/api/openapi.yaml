@@ -203,6 +203,7 @@ routes:
       last_status: success|failed|timeout|cancelled|lost - how the newest run that has ended went
       node: text - name or node_id of the member that had the newest run
       sort: name|created_at|last_run|next_run
+      health: text - one or more of HealthState, with commas between them
       state: all|attention|running|paused - attention and running have an order of their own, and take no sort
       overview: boolean - true adds recent, typical_ms, schedule_description and attention; takes no fields
     "200": JobPage
@@ -363,6 +364,7 @@ routes:
       since: time - scheduled_time at or after it
       until: time - scheduled_time before it
       reason: Reason
+      round: ExecutionId - the round of a run
       node: text - name or node_id of the member that had the newest attempt
       tag.KEY: map 0..8 of text - value of a tag of the job
       overview: boolean - true adds typical_ms; not for CSV
@@ -406,6 +408,7 @@ routes:
       since: time - scheduled_time at or after it
       until: time - scheduled_time before it
       reason: Reason
+      round: ExecutionId - the round of a run
       node: text - name or node_id of the member that had the newest attempt
       tag.KEY: map 0..8 of text - value of a tag of the job
       overview: boolean - true adds typical_ms; not for CSV
@@ -562,6 +565,7 @@ routes:
       since: time - scheduled_time at or after it
       until: time - scheduled_time before it
       reason: Reason
+      round: ExecutionId - the round of a run
       node: text - name or node_id of the member that had the newest attempt
       tag.KEY: map 0..8 of text - not used
       overview: boolean - true adds typical_ms; not for CSV
@@ -976,6 +980,8 @@ types:
     output_truncated: boolean
     output_bytes: integer or null
     error: text or null
+    round?: ExecutionId - the id of the run that began its round; runs that ended below feature level 3 have none
+    waits_for?: LockWait - while the run waits for a lock
     parents?: list of ExecutionId - runs that started this one
     typical_ms?: integer or null - with overview=true; usual duration of the job
     context?: any - events of a notification
@@ -1044,6 +1050,7 @@ types:
     name: text
     capacity: integer
     holders?: list of ExecutionId
+    waiters?: list of ExecutionId - the oldest first
     version?: integer
     created_at?: time or null
     updated_at?: time or null
@@ -1083,6 +1090,7 @@ types:
     webhook?: text or map of any - short for executor http and its config
     repeat?: boolean - true tells each failure, not only the first in a row
     group_wait?: duration - events that come within it form one message; default 10s
+    output?: boolean - true adds the last lines of output to failures
     ...: any
   Notifier:
     name: text
@@ -1093,6 +1101,8 @@ types:
     config: map of any
     repeat: boolean
     group_wait: duration
+    output?: boolean
+    health?: JobHealth
     version?: integer
     created_at?: time
     updated_at?: time
@@ -1252,7 +1262,8 @@ types:
     job_name: text
     executor: text
     typical_ms: integer or null - the median of the newest 20 successful runs
-    kind: failing|missed|slow|quarantined
+    kind: failing|missed|slow|quarantined|held|blocked|silent - the state of its health, unless it is quarantined
+    health: JobHealth
     since: time or null
     count: integer - runs that failed in a row, or missed times
     execution: any - the Execution that shows it, without its output; or null
@@ -1267,7 +1278,8 @@ types:
     all: integer
     attention: integer
     running: integer - jobs, not runs
-    paused: integer - disabled jobs
+    paused: integer - jobs that are not enabled
+    health: HealthCounts
   RecentRun:
     id: ExecutionId
     status: RunStatus
@@ -1277,12 +1289,41 @@ types:
     duration_ms: integer or null
   AttentionList:
     attention: list of Attention
+    notifiers: list of FailingNotifier - those that can't deliver
     counts: AttentionCounts
   AttentionCounts:
     jobs: integer
     enabled: integer
     running: integer - runs
     attention: integer
+    health: HealthCounts
+  HealthCounts: map of integer - jobs, by HealthState
+  FailingNotifier:
+    name: text
+    health: JobHealth
+  JobHealth:
+    state: HealthState
+    reason: text - for people; empty for ok
+    since: time or null
+    execution: ExecutionId or null - the run to look at
+    nodes?: list of text - those that failed, under placement all
+    parent?: text - of a blocked job, the job at which the trouble began
+    pause?: PauseId
+  Join:
+    round: ExecutionId or null - null for ends that it has collected from several rounds
+    has: list of JoinedEnd - at most 100
+    waits_for: list of text - at most 100 names
+  JoinedEnd:
+    job: text
+    status: RunStatus
+    scheduled_time: time or null
+    execution: ExecutionId or null
+  LockWait:
+    lock: text
+    holders: list of LockHolder
+  LockHolder:
+    job: text
+    execution: ExecutionId
   JobAttention:
     attention: Attention or null
     typical_ms: integer or null
@@ -1358,6 +1399,8 @@ job_answers:
   running: integer
   ping_url: text
   held: text
+  health: JobHealth
+  join: list of Join
   warnings: list of text
 
 # Values for the examples: of a type or field with this name. Other values follow from the type.

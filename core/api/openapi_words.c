@@ -2,6 +2,8 @@
 #include <string.h>
 
 #include "api/explain.h"
+#include "api/job_health.h"
+#include "api/notifier_document.h"
 #include "api/openapi_type.h"
 
 bool openapi_status_is_sent(enum status status)
@@ -33,7 +35,7 @@ WORDS(reason_word, reason_name, enum reason)
 WORDS(not_due_word, not_due_name, enum not_due)
 WORDS(explain_result_word, explain_result_name, enum explain_result)
 WORDS(disabled_word, disabled_reason_name, enum disabled_reason)
-WORDS(event_word, job_event_name, enum job_event)
+WORDS(health_word, health_name, enum health_state)
 
 static const struct words {
     const char *type;
@@ -48,7 +50,8 @@ static const struct words {
              {"NotDue", not_due_word, 0, NOT_DUE_COUNT, true},
              {"ExplainResult", explain_result_word, 0, EXPLAIN_RESULT_COUNT, true},
              {"DisabledReason", disabled_word, DISABLED_NONE + 1, DISABLED_COUNT, true},
-             {"NotifierEvent", event_word, EVENT_FAILED, EVENT_SILENT + 1, false}};
+             {"HealthState", health_word, 0, HEALTH_COUNT, true},
+             {"NotifierEvent", notifier_event_name, 0, EVENT_COUNT, true}};
 
 static bool is_name(struct bytes text, const char *name)
 {

@@ -5,6 +5,7 @@
 #define CHRONOS_API_RESOURCE_H
 
 #include "api/api_internal.h"
+#include "api/lock_users.h"
 
 /* What the state has. `row.document` is an object that begins with the name or id. */
 struct resource {
@@ -18,6 +19,8 @@ struct resource_reader {
     enum plugin_reader plugin;
     struct scope scope;
     int64_t now_ms;
+    bool is_old_chronosctl;
+    const struct lock_uses *lock_uses; /* of a GET, for a type with get_implied; otherwise NULL */
 };
 
 enum resource_action { RESOURCE_CREATE, RESOURCE_REPLACE, RESOURCE_REMOVE };
@@ -77,8 +80,9 @@ struct resource_type {
 
     /* NOT_FOUND leaves err unchanged. Borrowed until the next read of the view. */
     enum status (*get)(struct state_view *view, const char *name, struct resource *ret, struct error *err);
-    /* Answers a GET for a name that is in use but was never put; NULL: not possible for this type. */
-    enum status (*get_implied)(struct state_view *view, const char *name, struct resource *ret, struct error *err);
+    /* A lock that is in use but was never put; NULL for other types. */
+    enum status (*get_implied)(struct state_view *view, const char *name, const struct resource_reader *reader,
+                               struct resource *ret, struct error *err);
     /* Fills `written` and the command, whose buffer is empty; `present` NULL: there is none. Sets ret->step. A dry run
      * drops the command. */
     void (*build)(struct resource_edit *edit, struct state_view *view, const struct resource *present,

@@ -63,8 +63,10 @@ static enum status write_answer(const struct operation *operation, struct buffer
     struct api *api = edit->api;
     struct state_view view;
     struct resource resource = {.row = {.version = 0}};
-    const struct resource_reader reader = {
-        .plugin = PLUGIN_READER_KNOWN, .scope = edit->caller->scope, .now_ms = edit->now_ms};
+    const struct resource_reader reader = {.plugin = PLUGIN_READER_KNOWN,
+                                           .scope = edit->caller->scope,
+                                           .now_ms = edit->now_ms,
+                                           .is_old_chronosctl = edit->caller->is_old_chronosctl};
     char etag[ETAG_HEADER_SIZE] = "";
     bool is_new = edit->http_status == 201;
     enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);

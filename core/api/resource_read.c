@@ -78,8 +78,27 @@ enum status resource_write(const struct api *api, struct state_view *view, const
 
 static struct resource_reader resource_reader(const struct api *api)
 {
-    return (struct resource_reader){
-        .plugin = job_reader(api), .scope = api->caller.scope, .now_ms = cluster_wall_ms(api->config.cluster)};
+    return (struct resource_reader){.plugin = job_reader(api),
+                                    .scope = api->caller.scope,
+                                    .now_ms = cluster_wall_ms(api->config.cluster),
+                                    .is_old_chronosctl = api->caller.is_old_chronosctl};
+}
+
+/* Free uses->items. */
+static enum status read_uses(const struct resource_type *type, struct state_view *view, struct resource_reader *reader,
+                             struct lock_uses *uses, struct error *err)
+{
+    *uses = (struct lock_uses){.items = NULL};
+    reader->lock_uses = uses;
+    return type->get_implied != NULL ? lock_uses_read(view, &reader->scope, uses, err) : STATUS_OK;
+}
+
+static enum status find_or_imply(const struct resource_type *type, struct state_view *view, const char *name,
+                                 const struct resource_reader *reader, struct resource *ret, struct error *err)
+{
+    enum status status = resource_find(type, view, name, &reader->scope, ret, err);
+    return status == STATUS_NOT_FOUND && type->get_implied != NULL ? type->get_implied(view, name, reader, ret, err)
+                                                                   : status;
 }
 
 static enum status read_one(struct api *api, const struct http_request *request, const struct resource_type *type,
@@ -88,14 +107,15 @@ static enum status read_one(struct api *api, const struct http_request *request,
 {
     struct state_view view;
     struct resource resource;
-    const struct resource_reader reader = resource_reader(api);
+    struct lock_uses uses;
+    struct resource_reader reader = resource_reader(api);
     struct bytes none_match = http_header_get(request, "If-None-Match");
     enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
     if (status != STATUS_OK)
         return status;
-    status = resource_find(type, &view, name, &reader.scope, &resource, err);
-    if (status == STATUS_NOT_FOUND && type->get_implied != NULL)
-        status = type->get_implied(&view, name, &resource, err);
+    status = read_uses(type, &view, &reader, &uses, err);
+    if (status == STATUS_OK)
+        status = find_or_imply(type, &view, name, &reader, &resource, err);
     if (status == STATUS_NOT_FOUND)
         (void)resource_missing(type, name, err); /* `status` says so already */
     if (status == STATUS_OK && none_match.data != NULL)
@@ -105,6 +125,7 @@ static enum status read_one(struct api *api, const struct http_request *request,
         if (!*ret_is_same)
             status = resource_write(api, &view, type, name, &resource, &reader, out, err);
     }
+    free(uses.items);
     state_view_end(&view);
     return status;
 }
@@ -142,6 +163,7 @@ struct listing {
     const struct resource_type *type;
     struct resource_reader reader;
     struct page page;
+    struct lock_uses uses;
     uint32_t count;
     char (*names)[JOB_NAME_TEXT_SIZE]; /* of the page, and the one behind it */
 };
@@ -150,6 +172,7 @@ static void discard(void *data)
 {
     struct listing *list = data;
     free(list->names);
+    free(list->uses.items);
     free(list);
 }
 
@@ -179,6 +202,26 @@ static enum status collect_names(struct listing *list, struct state_view *view, 
                             collect_name, list, err);
 }
 
+/* Sorts the names of locks that are in use in among those of the page. */
+static void add_used_names(struct listing *list)
+{
+    char from[JOB_NAME_TEXT_SIZE] = "";
+    uint32_t at = 0;
+    (void)resource_name_read((struct bytes){list->page.cursor, list->page.cursor_size}, from); /* "": the first page */
+    for (uint32_t i = lock_uses_find(&list->uses, from); i < list->uses.count; i++) {
+        const char *name = list->uses.items[i].lock;
+        while (at < list->count && strcmp(list->names[at], name) < 0)
+            at++;
+        if (at > list->page.limit)
+            return;
+        if (at < list->count && strcmp(list->names[at], name) == 0)
+            continue;
+        list->count += list->count <= list->page.limit;
+        memmove(&list->names[at + 1], &list->names[at], (list->count - at - 1) * sizeof *list->names);
+        memcpy(list->names[at], name, sizeof *list->names);
+    }
+}
+
 static enum status read_list(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct listing *list = data;
@@ -186,6 +229,10 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     struct buffer item;
     uint32_t i = 0;
     enum status status = collect_names(list, view, err);
+    if (status == STATUS_OK)
+        status = read_uses(list->type, view, &list->reader, &list->uses, err);
+    if (status == STATUS_OK && !list->reader.is_old_chronosctl) /* which would export them */
+        add_used_names(list);
     struct json_writer w = json_writer_on(out);
     json_object_begin(&w);
     json_key(&w, list->type->list);
@@ -193,7 +240,7 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     buffer_init(&item, API_ANSWER_MAX);
     for (; status == STATUS_OK && i < list->count && i < list->page.limit && out->size < API_PAGE_BYTES; i++) {
         buffer_clear(&item);
-        status = resource_find(list->type, view, list->names[i], &list->reader.scope, &resource, err);
+        status = find_or_imply(list->type, view, list->names[i], &list->reader, &resource, err);
         if (status == STATUS_NOT_FOUND && !scope_is_all(&list->reader.scope)) {
             status = STATUS_OK;
             continue;

@@ -1,5 +1,6 @@
 /* The types of calendars, locks and pauses, which the state keeps in the table `resources`, and their requests. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "api/job_scope.h"
@@ -66,52 +67,49 @@ static void build_lock(struct resource_edit *edit, struct state_view *view, cons
         (void)refuse(next, STATUS_INVALID, true); /* always false */
 }
 
-struct holding {
-    struct holder_key front;
-    struct id holders[LOCK_CAPACITY_MAX];
-    uint32_t count;
-};
-
-static bool collect_holder(void *arg, struct bytes key, struct bytes row)
+static void write_ids(struct json_writer *w, const char *key, const struct lock_uses *uses, const char *name,
+                      bool are_waiting)
 {
-    struct holding *holding = arg;
-    (void)row;
-    if (key.size != holding->front.size + sizeof holding->holders[0] ||
-        memcmp(key.data, holding->front.bytes, holding->front.size) != 0 || holding->count == LOCK_CAPACITY_MAX)
-        return false;
-    memcpy(&holding->holders[holding->count++], (const char *)key.data + holding->front.size,
-           sizeof holding->holders[0]);
-    return true;
-}
-
-static enum status add_holders(struct json_writer *w, struct state_view *view, const char *name, struct bytes document,
-                               const struct resource_reader *reader, struct error *err)
-{
-    struct holding holding = {.front = holder_key(name, NULL), .count = 0};
     char text[ID_TEXT_SIZE];
-    (void)document;
-    enum status status = state_walk_table(view, STATE_HOLDERS, (struct bytes){holding.front.bytes, holding.front.size},
-                                          false, collect_holder, &holding, err);
-    json_key(w, "holders");
+    json_key(w, key);
     json_array_begin(w);
-    for (uint32_t i = 0; i < holding.count; i++) {
-        if (!scope_has_run(view, &holding.holders[i], &reader->scope))
+    for (uint32_t i = lock_uses_find(uses, name), shown = 0;
+         i < uses->count && strcmp(uses->items[i].lock, name) == 0 && shown < LOCK_CAPACITY_MAX; i++) {
+        if (uses->items[i].is_waiting != are_waiting)
             continue;
-        id_format(EXECUTION_ID_PREFIX, &holding.holders[i], text);
+        id_format(EXECUTION_ID_PREFIX, &uses->items[i].execution, text);
         json_string(w, text);
+        shown++;
     }
     json_array_end(w);
+}
+
+static enum status add_users(struct json_writer *w, struct state_view *view, const char *name, struct bytes document,
+                             const struct resource_reader *reader, struct error *err)
+{
+    struct lock_uses own = {.items = NULL};
+    const struct lock_uses *uses = reader->lock_uses != NULL ? reader->lock_uses : &own;
+    (void)document;
+    enum status status = uses == &own ? lock_uses_read(view, &reader->scope, &own, err) : STATUS_OK;
+    write_ids(w, "holders", uses, name, false);
+    if (!reader->is_old_chronosctl)
+        write_ids(w, "waiters", uses, name, true);
+    free(own.items);
     return status;
 }
 
-/* Runs hold it, so jobs name it; without a PUT it has room for one. */
-static enum status get_held_lock(struct state_view *view, const char *name, struct resource *ret, struct error *err)
+/* Runs hold it or wait for it, so jobs name it; without a PUT its capacity is 1. */
+static enum status get_used_lock(struct state_view *view, const char *name, const struct resource_reader *reader,
+                                 struct resource *ret, struct error *err)
 {
-    struct holding holding = {.front = holder_key(name, NULL)};
-    enum status status = state_walk_table(view, STATE_HOLDERS, (struct bytes){holding.front.bytes, holding.front.size},
-                                          false, collect_holder, &holding, err);
-    if (status != STATUS_OK || holding.count == 0)
-        return status != STATUS_OK ? status : STATUS_NOT_FOUND;
+    const struct lock_uses *uses = reader->lock_uses;
+    const uint32_t at = lock_uses_find(uses, name);
+    if (at == uses->count || strcmp(uses->items[at].lock, name) != 0) {
+        struct lock_holders holders; /* outside of the caller's scope */
+        enum status status = lock_holders_read(view, name, &holders, err);
+        if (status != STATUS_OK || holders.count == 0)
+            return status != STATUS_OK ? status : STATUS_NOT_FOUND;
+    }
     int size = snprintf(ret->implied, sizeof ret->implied, "{\"name\":\"%s\",\"capacity\":1}", name);
     ret->row = (struct resource_row){.document = {ret->implied, (size_t)size}};
     return STATUS_OK;
@@ -124,9 +122,9 @@ static const struct resource_type locks = {.noun = "lock",
                                            .prefix = {&lock_front, 1},
                                            .most = LOCKS_MAX,
                                            .get = get_lock,
-                                           .get_implied = get_held_lock,
+                                           .get_implied = get_used_lock,
                                            .build = build_lock,
-                                           .add = add_holders};
+                                           .add = add_users};
 
 /* --- pauses --- */
 

@@ -25,16 +25,6 @@ void run_history_end(struct run_history *history)
     buffer_deinit(&history->open);
 }
 
-bool run_was_missed(enum run_status status, struct bytes json)
-{
-    static const char *const reasons[] = {"\"catchup_window\"", "\"no_node\""};
-    struct bytes reason = status == RUN_SKIPPED ? json_member_text(json, "reason") : (struct bytes){NULL, 0};
-    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++)
-        if (reason.size == strlen(reasons[i]) && memcmp(reason.data, reasons[i], reason.size) == 0)
-            return true;
-    return false;
-}
-
 static enum status take_open(struct run_history *history, bool *ret, struct error *err)
 {
     static _Thread_local struct open_run open;

@@ -20,8 +20,6 @@ must_use enum status run_history_begin(struct run_history *history, struct state
 /* The next older run. *ret false: there is none, or retention has deleted it. */
 must_use enum status run_history_next(struct run_history *history, bool *ret, struct error *err);
 void run_history_end(struct run_history *history);
-/* A run that was skipped because no node could take it, or the one before, in time. `json`: of the run. */
-bool run_was_missed(enum run_status status, struct bytes json);
 
 /* The median of some durations. */
 enum { TYPICAL_RUNS = 20, TYPICAL_READ_MAX = 100 /* runs that a search for successes reads */ };

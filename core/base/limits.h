@@ -104,10 +104,11 @@ enum {
     BACKFILLS_MAX = 1000,        /* of all jobs: the leader looks at each of them in every turn */
     BACKFILL_SLOTS_MAX = 100000,
     BACKFILL_PARALLEL_MAX = 100,
-    EVENTS_LISTED_MAX = 100, /* in one message; level 2 counts the rest */
+    EVENTS_LISTED_MAX = 100,      /* in one message; level 2 counts the rest */
     ALERT_RETRY_MS = 3600 * 1000, /* after a message was given up */
-    HOLD_AFTER_MS = 300 * 1000, /* a job is held when all its nodes are lost for so long */
+    HOLD_AFTER_MS = 300 * 1000,   /* a job is held when all its nodes are lost for so long */
     HOLDS_PER_ENTRY_MAX = 64,
+    PUBLIC_URL_MAX = 255,
     MESSAGE_OUTPUT_LINES = 10, /* of a failed run in a message */
     MESSAGE_OUTPUT_MAX = 1000, /* bytes of these lines */
 

@@ -150,6 +150,14 @@ const struct config_key config_keys[] = {
      .help = "Revocation lists of that authority, PEM. The node refuses links with these certificates. SIGHUP reads "
              "the file again."},
 
+    {.path = "server.public_url",
+     .type = &config_type_url,
+     AT(server.public_url),
+     .flags = KEY_OPTIONAL,
+     .maximum = PUBLIC_URL_MAX,
+     .help =
+         "URL at which people reach the web page, such as `https://chronos.example.com`. Messages link to their runs with it, "
+         "and `ping_url` begins with it. Write the same on all nodes."},
     {.path = "server.http.address",
      .type = &config_type_address,
      AT(server.http_address),

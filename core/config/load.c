@@ -338,3 +338,20 @@ bool config_raft_is_open(const struct config *config)
     const char *address = config->cluster_raft.address;
     return address != NULL && config->cluster_raft.tls_cert_file == NULL && !is_loopback(address);
 }
+
+struct bytes config_public_url(const struct config *config)
+{
+    const char *url = config->server.public_url != NULL ? config->server.public_url : "";
+    size_t size = strlen(url);
+    while (size > 0 && url[size - 1] == '/')
+        size--;
+    return (struct bytes){url, size};
+}
+
+uint32_t config_wait_divisor(void)
+{
+    enum { DIVISOR_MAX = 500 };
+    const char *text = getenv("CHRONOS_TEST_RETRY_SCALE");
+    unsigned long divisor = text != NULL ? strtoul(text, NULL, 10) : 1;
+    return divisor < 1 ? 1 : divisor < DIVISOR_MAX ? (uint32_t)divisor : DIVISOR_MAX;
+}

@@ -129,6 +129,8 @@ static const struct flag import_flags[] = {
 };
 static const struct flag job_list_flags[] = {
     JOB_FILTERS,
+    {"health", 0, FLAG_TEXT, "STATES",
+     "only jobs with this health, or one of several: failing,blocked,held,missed,..."},
     {"last-status", 0, FLAG_TEXT, "STATUS", "only jobs whose last run has this status: failed, success, ..."},
     {"node", 0, FLAG_TEXT, "NODE", "only jobs whose last run was on this node"},
     {"sort", 0, FLAG_TEXT, "FIELD", "name (default), created_at, last_run (the newest first) or next_run"},
@@ -212,7 +214,7 @@ static const struct flag variable_flags[] = {
 static const struct flag variable_rotate_flags[] = {CHECK_ONLY, END};
 static const struct flag notifier_flags[] = {
     {"on", 0, FLAG_LIST, "EVENT[,EVENT...]",
-     "failed, recovered, missed, running_too_long or silent (default: all of them)"},
+     "failed, recovered, missed, running_too_long, silent or held (default: all of them)"},
     TAG_OF_JOBS,
     {"slack", 0, FLAG_TEXT, "URL", "incoming webhook of Slack"},
     {"teams", 0, FLAG_TEXT, "URL", "incoming webhook of Microsoft Teams"},
@@ -227,6 +229,7 @@ static const struct flag notifier_flags[] = {
     {"config", 0, FLAG_TEXT, "JSON", "options of the executor, as an object"},
     {"description", 0, FLAG_TEXT, "TEXT", "text for people"},
     {"repeat", 0, FLAG_SWITCH, NULL, "tell each failure, not only the first one in a row"},
+    {"last-lines", 0, FLAG_SWITCH, NULL, "add the last lines of output to the message about a failed run"},
     {"group-wait", 0, FLAG_DURATION, "DURATION", "events of this time form one message (default 10s)"},
     DOCUMENTS,
     CHECK_ONLY,
@@ -267,6 +270,7 @@ static const struct flag execution_list_flags[] = {
     {"reason", 0, FLAG_TEXT, "REASON", "why a run has its status: overlap, user, node_loss, ..."},
     {"node", 0, FLAG_TEXT, "NODE", "only runs on this node"},
     {"tag", 0, FLAG_LIST, "KEY=VALUE", "only runs of jobs with this tag; repeatable, then jobs with all of them"},
+    {"round", 0, FLAG_TEXT, "ID", "only runs of this round: the `round` of a run"},
     {"trigger", 0, FLAG_TEXT, "KIND", "what started the run: schedule, manual, catchup, dependency, backfill, ..."},
     {"since", 0, FLAG_TEXT, "TIME",
      "scheduled at this time or later: yesterday, \"monday 06:00\", or 2h for two hours ago"},
@@ -476,7 +480,8 @@ static const struct command commands[] = {
     {"job", "enable", "JOB...", 1, ARGUMENTS_MAX, NULL, run_job_enable, "Run jobs by their schedules again",
      "Times that passed while a job was disabled do not count as missed.\n"},
     {"job", "disable", "JOB...", 1, ARGUMENTS_MAX, NULL, run_job_disable, "Stop running jobs by their schedules",
-     "Runs that are going continue. You can still trigger the jobs.\n"},
+     "Runs that have started continue. Those that wait for their turn are skipped, unless somebody asked for them. You can still\n"
+     "trigger the jobs.\n"},
     {"job", "renew-ping-url", "JOB...", 1, ARGUMENTS_MAX, NULL, run_job_renew_ping_url, "Give jobs another ping URL",
      "The old URL stops working at once.\n"},
     {"job", "upcoming", "JOB", 1, 1, upcoming_flags, run_job_upcoming, "Show when a job runs next",

@@ -98,7 +98,7 @@ int append_time_filter(struct invocation *invocation, const char *flag, struct b
 
 static int list_path(struct invocation *invocation, struct buffer *path)
 {
-    static const char *const same[] = {"status", "trigger", "reason", "node"};
+    static const char *const same[] = {"status", "trigger", "reason", "node", "round"};
     const struct arguments *arguments = &invocation->arguments;
     char job[REFERENCE_SIZE];
     int64_t since_ms = INT64_MIN, until_ms = INT64_MAX;
@@ -135,12 +135,24 @@ static void add_elapsed_cell(struct invocation *invocation, struct table *table,
     table_cell(table, CELL_PLAIN, text);
 }
 
+static void add_wait_cell(struct table *table, const cJSON *wait)
+{
+    struct buffer text;
+    buffer_init(&text, CELL_TEXT_MAX);
+    buffer_append_string(&text, "waits for ");
+    append_lock_wait(wait, &text);
+    table_cell(table, CELL_PLAIN, text.data);
+    buffer_deinit(&text);
+}
+
 /* Shows the most useful part of the result: "exit 3", "HTTP 503", the reason or the error. */
 static void add_result_cell(struct table *table, const cJSON *execution)
 {
     const char *error = member_string(execution, "error"), *reason = member_string(execution, "reason");
     int64_t exit_code = member_int(execution, "exit_code", -1), status_code = member_int(execution, "status_code", -1);
-    if (error != NULL)
+    if (cJSON_HasObjectItem(execution, "waits_for"))
+        add_wait_cell(table, cJSON_GetObjectItemCaseSensitive(execution, "waits_for"));
+    else if (error != NULL)
         table_cell(table, CELL_PLAIN, error);
     else if (reason != NULL)
         table_cell(table, CELL_PLAIN, reason);

@@ -13,7 +13,7 @@
 #include "ctl/show.h"
 #include "ctl/text.h"
 
-enum { LONG_LIST = 10000, UPCOMING_SHOWN = 5, CELL_TEXT_MAX = 1 << 20, KEY_WIDTH = 18 };
+enum { LONG_LIST = 10000, UPCOMING_SHOWN = 5, KEY_WIDTH = 18 };
 
 /* --- pieces --- */
 
@@ -164,13 +164,32 @@ static void add_wide_cells(struct table *table, const cJSON *job)
     table_cell(table, CELL_PLAIN, member_string(job, "id"));
 }
 
+/* "0 2 * * *", "after extract, load", or both. */
+static void append_causes(const cJSON *job, struct buffer *out)
+{
+    const cJSON *parents = cJSON_GetObjectItemCaseSensitive(job, "depends_on"), *parent;
+    const char *schedule = member_string(job, "schedule");
+    if (cJSON_GetArraySize(parents) == 0 || schedule == NULL || strcmp(schedule, "@manually") != 0)
+        append_schedule(cJSON_GetObjectItemCaseSensitive(job, "schedule"), out);
+    cJSON_ArrayForEach(parent, parents) {
+        const char *name = cJSON_IsString(parent) ? parent->valuestring : member_string(parent, "job");
+        if (out->size > CELL_TEXT_MAX / 2)
+            return; /* the cell is cut long before */
+        buffer_appendf(out, "%s%s",
+                       parent != parents->child ? ", "
+                       : out->size > 0          ? "; after "
+                                                : "after ",
+                       name != NULL ? name : "?");
+    }
+}
+
 static void add_job_row(struct invocation *invocation, struct table *table, const cJSON *job, bool wide)
 {
     struct buffer schedule;
     const char *status = member_string(job, "last_status");
     bool enabled = member_true(job, "enabled");
     buffer_init(&schedule, CELL_TEXT_MAX);
-    append_schedule(cJSON_GetObjectItemCaseSensitive(job, "schedule"), &schedule);
+    append_causes(job, &schedule);
     table_cell(table, CELL_PLAIN, member_string(job, "name"));
     table_cell(table, CELL_PLAIN, schedule.data);
     table_cell(table, enabled ? CELL_PLAIN : CELL_FAINT, enabled ? "yes" : "no");
@@ -181,15 +200,16 @@ static void add_job_row(struct invocation *invocation, struct table *table, cons
     buffer_deinit(&schedule);
     if (wide)
         add_wide_cells(table, job);
+    table_cell(table, show_status_style(show_health(job)), show_health(job));
 }
 
 static int job_table(struct invocation *invocation, const cJSON *rows)
 {
-    static const char *const columns[] = {"NAME",     "SCHEDULE", "ENABLED",     "EXECUTOR",
-                                          "NEXT RUN", "LAST RUN", "LAST STATUS", NULL};
+    static const char *const columns[] = {"NAME",     "SCHEDULE",    "ENABLED", "EXECUTOR", "NEXT RUN",
+                                          "LAST RUN", "LAST STATUS", "HEALTH",  NULL};
     static const char *const wide_columns[] = {"NAME",     "SCHEDULE",    "ENABLED",  "EXECUTOR",    "NEXT RUN",
                                                "LAST RUN", "LAST STATUS", "TIMEZONE", "CONCURRENCY", "TAGS",
-                                               "VERSION",  "ID",          NULL};
+                                               "VERSION",  "ID",          "HEALTH",   NULL};
     bool wide = arguments_has(&invocation->arguments, "wide");
     struct table table;
     const cJSON *row;
@@ -205,7 +225,8 @@ int run_job_list(struct invocation *invocation)
     struct buffer path;
     cJSON *answer = NULL;
     int64_t limit = arguments_number(&invocation->arguments, "limit", 0);
-    static const char *const flags[][2] = {{"last-status", "last_status"}, {"node", "node"}, {"sort", "sort"}};
+    static const char *const flags[][2] = {
+        {"health", "health"}, {"last-status", "last_status"}, {"node", "node"}, {"sort", "sort"}};
     int code = job_list_path(invocation, &path);
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
         if (arguments_has(&invocation->arguments, flags[i][0]))
@@ -237,6 +258,48 @@ static bool is_time(const char *name)
            strcmp(name, "until") == 0 || (size > 3 && strcmp(name + size - 3, "_at") == 0);
 }
 
+static void append_health(const cJSON *health, struct buffer *out)
+{
+    const char *state = member_string(health, "state"), *reason = member_string(health, "reason");
+    const char *run = member_string(health, "execution");
+    buffer_append_string(out, state != NULL ? state : "-");
+    if (reason != NULL && reason[0] != '\0')
+        buffer_appendf(out, ": %s", reason);
+    if (run != NULL)
+        buffer_appendf(out, " (%s)", run);
+}
+
+/* "has b (success, 2026-12-24T02:30:00.000Z), waits for a" */
+static void append_join(const cJSON *rounds, struct buffer *out)
+{
+    const cJSON *round, *item;
+    cJSON_ArrayForEach(round, rounds) {
+        const cJSON *has = cJSON_GetObjectItemCaseSensitive(round, "has"),
+                    *waits = cJSON_GetObjectItemCaseSensitive(round, "waits_for");
+        buffer_append_string(out, round != rounds->child ? "; " : "");
+        cJSON_ArrayForEach(item, has) {
+            const char *job = member_string(item, "job"), *status = member_string(item, "status"),
+                       *time = member_string(item, "scheduled_time");
+            buffer_appendf(out, "%s%s (%s, %s), ", item == has->child ? "has " : "", job != NULL ? job : "?",
+                           status != NULL ? status : "?", time != NULL ? time : "-");
+        }
+        cJSON_ArrayForEach(item, waits)
+            buffer_appendf(out, "%s%s", item == waits->child ? "waits for " : ", ",
+                           cJSON_IsString(item) ? item->valuestring : "?");
+    }
+}
+
+void append_lock_wait(const cJSON *wait, struct buffer *out)
+{
+    const cJSON *holders = cJSON_GetObjectItemCaseSensitive(wait, "holders"), *holder;
+    const char *lock = member_string(wait, "lock");
+    buffer_appendf(out, "lock %s", lock != NULL ? lock : "?");
+    cJSON_ArrayForEach(holder, holders) {
+        const char *job = member_string(holder, "job");
+        buffer_appendf(out, "%s%s", holder == holders->child ? ", held by " : ", ", job != NULL ? job : "?");
+    }
+}
+
 void append_member(struct invocation *invocation, const cJSON *member)
 {
     struct buffer text, *out = &invocation->out;
@@ -252,6 +315,12 @@ void append_member(struct invocation *invocation, const cJSON *member)
         append_schedule(member, &text);
     else if (strcmp(member->string, "tags") == 0)
         append_tags(member, &text);
+    else if (strcmp(member->string, "health") == 0 && cJSON_IsObject(member))
+        append_health(member, &text);
+    else if (strcmp(member->string, "join") == 0)
+        append_join(member, &text);
+    else if (strcmp(member->string, "waits_for") == 0)
+        append_lock_wait(member, &text);
     else if (string != NULL)
         buffer_append_string(&text, string);
     else if (!cJSON_IsNull(member))
@@ -399,6 +468,8 @@ static int post_to_job(struct invocation *invocation, const char *text, const ch
     if (code != EXIT_CODE_OK)
         return code;
     code = show_job_done(invocation, job, done);
+    if (strcmp(action, "/enable") == 0 && show_health(job) != NULL && strcmp(show_health(job), "paused") == 0)
+        complain(NULL, "job \"%s\" stays paused: see `chronosctl pause list`", member_string(job, "name"));
     cJSON_Delete(job);
     return code;
 }

@@ -155,10 +155,18 @@ static void append_cluster(const struct invocation *invocation, const cJSON *clu
     buffer_deinit(&text);
 }
 
+static const char *reason_of(const cJSON *item)
+{
+    return member_string(cJSON_GetObjectItemCaseSensitive(item, "health"), "reason");
+}
+
 static void append_counts(const struct invocation *invocation, const struct overview *overview, struct buffer *out)
 {
     const cJSON *counts = cJSON_GetObjectItemCaseSensitive(overview->attention, "counts");
-    int64_t jobs = member_int(counts, "jobs", 0), paused = jobs - member_int(counts, "enabled", 0);
+    const cJSON *health = cJSON_GetObjectItemCaseSensitive(counts, "health"), *notifier;
+    int64_t jobs = member_int(counts, "jobs", 0),
+            disabled = member_int(health, "disabled", jobs - member_int(counts, "enabled", 0)),
+            paused = member_int(health, "paused", 0);
     int64_t needing = member_int(counts, "attention", 0);
     struct buffer text;
     buffer_init(&text, LINE_MAX);
@@ -168,13 +176,21 @@ static void append_counts(const struct invocation *invocation, const struct over
     append_line(invocation, out, "Runs:", overview->late > 0 ? CELL_BAD : CELL_PLAIN, &text);
     buffer_clear(&text);
     buffer_appendf(&text, "%" PRId64, jobs);
+    if (disabled > 0)
+        buffer_appendf(&text, ", %" PRId64 " disabled", disabled);
     if (paused > 0)
-        buffer_appendf(&text, ", %" PRId64 " disabled", paused);
+        buffer_appendf(&text, ", %" PRId64 " paused", paused);
     if (needing > 0)
         buffer_appendf(&text, "; %" PRId64 " %s attention", needing, needing == 1 ? "needs" : "need");
     else
         buffer_append_string(&text, jobs > 0 ? "; none needs attention" : "");
     append_line(invocation, out, "Jobs:", needing > 0 ? CELL_BAD : CELL_PLAIN, &text);
+    cJSON_ArrayForEach(notifier, cJSON_GetObjectItemCaseSensitive(overview->attention, "notifiers")) {
+        const char *name = member_string(notifier, "name"), *reason = reason_of(notifier);
+        buffer_clear(&text);
+        buffer_appendf(&text, "%s can't deliver: %s", name != NULL ? name : "?", reason != NULL ? reason : "");
+        append_line(invocation, out, "Notifier:", CELL_BAD, &text);
+    }
     buffer_deinit(&text);
 }
 
@@ -207,7 +223,11 @@ static void add_reason(struct table *table, const cJSON *item)
     const cJSON *run = cJSON_GetObjectItemCaseSensitive(item, "execution");
     const char *line = member_string(item, "last_error"), *error = member_string(run, "error");
     const int64_t exit_code = member_int(run, "exit_code", -1), status_code = member_int(run, "status_code", -1);
-    if (line != NULL || error != NULL)
+    const bool names_nodes = cJSON_HasObjectItem(cJSON_GetObjectItemCaseSensitive(item, "health"), "nodes");
+    if (reason_of(item) != NULL &&
+        (names_nodes || (line == NULL && error == NULL && status_code <= 0 && exit_code <= 0)))
+        table_cell(table, CELL_PLAIN, reason_of(item));
+    else if (line != NULL || error != NULL)
         table_cell(table, CELL_PLAIN, line != NULL ? line : error);
     else if (status_code > 0)
         table_cellf(table, CELL_PLAIN, "HTTP %" PRId64, status_code);

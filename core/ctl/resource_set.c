@@ -306,6 +306,8 @@ static int put_notifier_flags(const struct arguments *arguments, cJSON *notifier
     bool done = put_events(arguments, notifier);
     if (done && arguments_has(arguments, "repeat"))
         done = put(notifier, "repeat", cJSON_CreateBool(arguments_switch(arguments, "repeat", true)));
+    if (done && arguments_has(arguments, "last-lines"))
+        done = put(notifier, "output", cJSON_CreateBool(arguments_switch(arguments, "last-lines", true)));
     if (done && arguments_has(arguments, "group-wait"))
         done = put(notifier, "group_wait", cJSON_CreateString(arguments_text(arguments, "group-wait")));
     if (done && arguments_has(arguments, "description"))

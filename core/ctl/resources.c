@@ -13,7 +13,7 @@
 #include "ctl/show.h"
 #include "ctl/text.h"
 
-enum { BODY_MAX = 4 << 20, CELL_TEXT_MAX = 1 << 20, CELL_WIDTH_MAX = 60, MESSAGES_SHOWN = 5 };
+enum { BODY_MAX = 4 << 20, CELL_WIDTH_MAX = 60, MESSAGES_SHOWN = 5 };
 
 enum kind resource_kind(const struct invocation *invocation)
 {
@@ -94,6 +94,7 @@ static void add_row(struct invocation *invocation, struct table *table, enum kin
     } else if (kind == KIND_LOCK) {
         table_cellf(table, CELL_PLAIN, "%" PRId64, member_int(row, "capacity", 1));
         joined_cell(table, row, "holders", NULL);
+        joined_cell(table, row, "waiters", NULL);
     } else if (kind == KIND_VARIABLE) {
         table_cell(table, CELL_PLAIN, member_string(row, "value"));
         table_cell(table, CELL_PLAIN, member_true(row, "secret") ? "yes" : "no");
@@ -104,6 +105,7 @@ static void add_row(struct invocation *invocation, struct table *table, enum kin
         joined_cell(table, row, "tags", "all");
         table_cell(table, CELL_PLAIN, member_string(row, "executor"));
         table_cell(table, CELL_PLAIN, member_string(cJSON_GetObjectItemCaseSensitive(row, "config"), "form"));
+        table_cell(table, show_status_style(show_health(row)), show_health(row));
     } else {
         buffer_init(&scope, CELL_TEXT_MAX);
         append_scope(&scope, row);
@@ -137,9 +139,9 @@ static int show_table(struct invocation *invocation, enum kind kind, const cJSON
 {
     static const char *const headers[][8] = {
         [KIND_CALENDAR] = {"NAME", "DAYS", "WEEKLY", "PERIODS", "TIMEZONE", NULL},
-        [KIND_LOCK] = {"NAME", "CAPACITY", "HELD BY", NULL},
+        [KIND_LOCK] = {"NAME", "CAPACITY", "HELD BY", "WAITING", NULL},
         [KIND_VARIABLE] = {"NAME", "VALUE", "SECRET", "CHANGED", "BY", NULL},
-        [KIND_NOTIFIER] = {"NAME", "EVENTS", "JOBS WITH TAG", "EXECUTOR", "FORM", NULL},
+        [KIND_NOTIFIER] = {"NAME", "EVENTS", "JOBS WITH TAG", "EXECUTOR", "FORM", "HEALTH", NULL},
         [KIND_PAUSE] = {"ID", "STATE", "JOBS", "FROM", "UNTIL", "REASON", "BY", NULL},
     };
     struct table table;

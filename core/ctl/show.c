@@ -132,13 +132,21 @@ enum cell_style show_status_style(const char *status)
         const char *status;
         enum cell_style style;
     } styles[] = {
-        {"success", CELL_GOOD}, {"failed", CELL_BAD},   {"timeout", CELL_BAD},   {"lost", CELL_BAD},
-        {"running", CELL_BUSY}, {"pending", CELL_BUSY}, {"skipped", CELL_FAINT}, {"cancelled", CELL_FAINT},
+        {"success", CELL_GOOD},   {"failed", CELL_BAD},   {"timeout", CELL_BAD},   {"lost", CELL_BAD},
+        {"running", CELL_BUSY},   {"pending", CELL_BUSY}, {"skipped", CELL_FAINT}, {"cancelled", CELL_FAINT},
+        {"ok", CELL_GOOD},        {"failing", CELL_BAD},  {"held", CELL_BAD},      {"blocked", CELL_BAD},
+        {"missed", CELL_BAD},     {"silent", CELL_BAD},   {"slow", CELL_BUSY},     {"paused", CELL_FAINT},
+        {"disabled", CELL_FAINT},
     };
     for (size_t i = 0; status != NULL && i < sizeof styles / sizeof *styles; i++)
         if (strcmp(styles[i].status, status) == 0)
             return styles[i].style;
     return CELL_PLAIN;
+}
+
+const char *show_health(const cJSON *object)
+{
+    return member_string(cJSON_GetObjectItemCaseSensitive(object, "health"), "state");
 }
 
 const char *member_string(const cJSON *object, const char *name)

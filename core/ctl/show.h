@@ -19,7 +19,9 @@ void show_elapsed(int64_t ms, char out[RELATIVE_TEXT_SIZE]);
 /* Writes indented JSON. Characters that could affect a terminal become \u escapes, which keep the value. */
 void show_json(const cJSON *value, struct buffer *out);
 
-/* The colour for a run's status. */
+/* The state in `health` of a job or notifier; NULL from an older server. */
+const char *show_health(const cJSON *object);
+/* The colour for a run's status, or for a state of health. */
 enum cell_style show_status_style(const char *status);
 
 /* Members of an answer. NULL, `otherwise` or false if there is no such member of this type. */

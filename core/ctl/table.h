@@ -8,7 +8,7 @@
 
 #include "base/buffer.h"
 
-enum { TABLE_COLUMNS_MAX = 16, TABLE_BYTES_MAX = 256 << 20 };
+enum { TABLE_COLUMNS_MAX = 16, CELL_TEXT_MAX = 1 << 20, TABLE_BYTES_MAX = 256 << 20 };
 
 enum cell_style { CELL_PLAIN, CELL_GOOD, CELL_BAD, CELL_BUSY, CELL_FAINT };
 

@@ -38,6 +38,8 @@ static int show_values(struct invocation *invocation, struct overview *overview)
     (void)cJSON_AddItemToObject(all, "counts", cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "counts"));
     (void)cJSON_AddItemToObject(all, "attention",
                                 cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "attention"));
+    (void)cJSON_AddItemToObject(all, "notifiers",
+                                cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "notifiers"));
     int code = invocation_show(invocation, all);
     cJSON_Delete(all);
     return code;

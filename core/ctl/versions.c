@@ -12,7 +12,7 @@
 #include "ctl/rest.h"
 #include "ctl/show.h"
 
-enum { CELL_TEXT_MAX = 1 << 20, CELL_WIDTH_MAX = 60 };
+enum { CELL_WIDTH_MAX = 60 };
 
 static int get_versions(struct invocation *invocation, char reference[REFERENCE_SIZE], cJSON **ret)
 {

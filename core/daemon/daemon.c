@@ -264,6 +264,8 @@ static void reload_secret_keys(const struct node *node)
         LOG_ERROR("secrets.key_file cannot be reloaded; the node keeps the old keys", LOG_ERROR_FIELD(&err));
     else
         LOG_INFO("keys of secret variables read again");
+    if (node->scheduler != NULL)
+        scheduler_keys_changed(node->scheduler);
     warn_of_open_secret_keys(path);
 }
 
@@ -556,12 +558,16 @@ static enum status open_scheduler(struct node *node, struct error *err)
         .executions_max_bytes = (uint64_t)config->storage.executions_max_bytes,
         .selects = leader_selects_job,
         .arg = node->cluster,
+        .lacks_key = leader_lacks_key,
+        .key_arg = &node->leader,
+        .wait_divisor = config_wait_divisor(),
     };
     enum status status = scheduler_new(&scheduler, &node->scheduler, err);
     if (status != STATUS_OK)
         return status;
     scheduler_loading_start(&node->scheduler_loading, node->scheduler, cluster_state(node->cluster));
-    node->leader = (struct leader){.scheduler = node->scheduler, .cluster = node->cluster, .clock = node->clock};
+    node->leader = (struct leader){
+        .scheduler = node->scheduler, .cluster = node->cluster, .clock = node->clock, .keys = node->keys};
     return status;
 }
 
@@ -624,6 +630,7 @@ static enum status open_runner(struct node *node, struct error *err)
         .keeps_newest_output = config->storage.executions_kept > 0,
         .trace_sample_rate = node->trace != NULL ? config->tracing.sample_rate_thousandths : 0,
         .keys = node->keys,
+        .public_url = config_public_url(config),
     };
     crash_notes_open(config->cluster.data_dir);
     enum status status = runner_new(&runner, &node->runner, err);

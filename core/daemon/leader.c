@@ -1,11 +1,14 @@
 #include "daemon/leader.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/fatal.h"
 #include "base/logging.h"
 #include "cluster/members.h"
 #include "cluster/node.h"
+#include "secrets/variable.h"
+#include "state/members.h"
 
 static void on_changes(void *arg, const struct state_changes *changes, struct state_position applied)
 {
@@ -29,6 +32,28 @@ bool leader_selects_job(void *cluster, uint64_t serial, struct bytes names, stru
     bool is_selected = state_selects_job(&view, serial, names, tags);
     state_view_end(&view);
     return is_selected;
+}
+
+bool leader_lacks_key(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZE])
+{
+    const struct leader *leader = arg;
+    struct state_view view;
+    struct error ignored; /* a run that needs the variable reports it */
+    bool lacks = false;
+    if (state_view_begin(cluster_state(leader->cluster), &view, &ignored) != STATUS_OK)
+        return false;
+    for (const char *name = NULL; !lacks && (name = texts_next(variables, name)) != NULL;) {
+        struct resource_row row;
+        struct variable variable;
+        lacks = state_get_resource(&view, RESOURCE_VARIABLE, name, &row, &ignored) == STATUS_OK &&
+                variable_look(name, row.document, &variable, &ignored) == STATUS_OK && variable.is_secret &&
+                !keyring_has(leader->keys, variable.key);
+        if (lacks)
+            (void)snprintf(why, ERROR_TEXT_SIZE, "secrets.key_file of the leader lacks the key of the variable %.128s",
+                           name);
+    }
+    state_view_end(&view);
+    return lacks;
 }
 
 /* The whole state was replaced. */

@@ -15,6 +15,7 @@ struct leader {
     struct cluster *cluster;     /* set when it is open */
     struct api *api;             /* gets the changes after the scheduler */
     struct trace *trace;         /* NULL: no traces are sent */
+    const struct keyring *keys;
     bool leads;
     const struct clock *clock;
     struct backup_job backup;
@@ -25,5 +26,7 @@ struct leader {
 struct leader_ops leader_ops(struct leader *leader);
 /* `selects` of scheduler_config; arg is the cluster. */
 bool leader_selects_job(void *cluster, uint64_t serial, struct bytes names, struct bytes tags);
+/* `lacks_key` of scheduler_config; arg is the leader. */
+bool leader_lacks_key(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZE]);
 
 #endif

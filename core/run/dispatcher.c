@@ -123,7 +123,7 @@ static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
     struct plugin_params params;
     struct run_message message;
     struct error err;
-    enum status status = run_message_init(&message, attempt, &err);
+    enum status status = run_message_init(&message, attempt, dispatcher->config.public_url, &err);
     if (status == STATUS_OK)
         status = run_progress_add(&message, attempt, &err);
     if (status == STATUS_OK)

@@ -15,6 +15,7 @@ struct dispatcher_config {
     const cJSON *options;
     const struct clock *clock;
     const char *node_id;
+    struct bytes public_url;
     uint64_t output_limit;
     uint32_t trace_sample_rate; /* see trace_is_sampled */
     const struct keyring *keys; /* of secret variables; NULL: none */

@@ -13,7 +13,7 @@
 #include "state/rules.h"
 
 enum {
-    TEXT_BYTES_MAX = 256 * 1024,
+    TEXT_BYTES_MAX = 512 * 1024,
     JSON_BYTES_MAX = 4 << 20,
     ERROR_SHOWN_MAX = 200, /* bytes of a run's error in a line of the text */
     WHOLE_ITEMS = 5,       /* subject, text, total, json, notifier */
@@ -25,10 +25,12 @@ static const struct {
     const char *one, *many; /* behind a number */
 } kinds[] = {
     {"failed", "run failed", "runs failed"},
+    {"held", "job is held", "jobs are held"},
     {"missed", "job missed runs", "jobs missed runs"},
     {"silent", "job had no success for too long", "jobs had no success for too long"},
     {"running_too_long", "run takes too long", "runs take too long"},
     {"recovered", "job recovered", "jobs recovered"},
+    {"deleted", "job was deleted", "jobs were deleted"},
 };
 enum { KIND_COUNT = sizeof kinds / sizeof kinds[0] };
 
@@ -86,6 +88,13 @@ static void append_failure(struct buffer *out, const cJSON *event)
     buffer_append_string(out, strcmp(status, "timeout") == 0 ? " timed out"
                               : strcmp(status, "lost") == 0  ? " was lost with its node"
                                                              : " failed");
+    const char *separator = " on ";
+    const cJSON *node;
+    cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(event, "nodes")) {
+        buffer_append_string(out, separator);
+        append_line(out, cJSON_IsString(node) ? node->valuestring : "", NODE_NAME_MAX);
+        separator = ", ";
+    }
     if (count > 1)
         buffer_appendf(out, " (%d runs in a row)", count);
 }
@@ -99,7 +108,11 @@ static void append_sentence(struct buffer *out, const cJSON *event)
     if (strcmp(kind, "failed") == 0) {
         append_failure(out, event);
     } else if (strcmp(kind, "recovered") == 0) {
-        buffer_append_string(out, " succeeded again");
+        buffer_append_string(out, text_of(event, "execution")[0] != '\0' ? " succeeded again" : " is ok again");
+    } else if (strcmp(kind, "held") == 0) {
+        buffer_append_string(out, " is held");
+    } else if (strcmp(kind, "deleted") == 0) {
+        buffer_append_string(out, " was deleted");
     } else if (strcmp(kind, "missed") == 0 && count > 1) {
         buffer_appendf(out, " missed %d runs", count);
     } else if (strcmp(kind, "missed") == 0) {
@@ -149,6 +162,39 @@ static bool add_summaries(cJSON *events)
     return is_whole;
 }
 
+/* A link to the run on the web page, or else to the job. */
+static bool add_urls(cJSON *events, struct bytes base)
+{
+    char url[PUBLIC_URL_MAX + sizeof "/#/jobs/" + JOB_NAME_MAX];
+    cJSON *event;
+    cJSON_ArrayForEach(event, events) {
+        const char *run = text_of(event, "execution");
+        if (base.size == 0 || strcmp(text_of(event, "event"), "deleted") == 0)
+            continue;
+        (void)snprintf(url, sizeof url, "%.*s/#/%s/%s", (int)base.size, (const char *)base.data,
+                       run[0] != '\0' ? "runs" : "jobs",
+                       run[0] != '\0' ? run : text_of(event, "job")); /* names need no encoding */
+        if (cJSON_AddStringToObject(event, "url", url) == NULL)
+            return false;
+    }
+    return true;
+}
+
+/* Each line after `indent`, without control characters. */
+static void append_output(struct buffer *out, const cJSON *event, const char *indent)
+{
+    bool begins_line = true;
+    for (const char *at = text_of(event, "output"); *at != '\0'; at++) {
+        if (begins_line)
+            buffer_append_string(out, indent);
+        begins_line = *at == '\n';
+        if (begins_line || *at == '\t' || ((unsigned char)*at >= ' ' && *at != 0x7f))
+            buffer_append_char(out, *at);
+    }
+    if (!begins_line)
+        buffer_append_char(out, '\n');
+}
+
 /* --- one event --- */
 
 static void append_fact(struct buffer *out, const char *name, const cJSON *event, const char *member)
@@ -172,12 +218,17 @@ static void write_single(struct run_message *message, const cJSON *event)
     buffer_append_string(out, text_of(event, "summary"));
     buffer_append_string(out, "\n\n");
     append_fact(out, "Job: ", event, "job");
-    if (strcmp(text_of(event, "event"), "silent") != 0)
+    if (text_of(event, "execution")[0] != '\0' || strcmp(text_of(event, "event"), "missed") == 0)
         append_fact(out, "Scheduled: ", event, "scheduled_time");
     append_fact(out, "Noticed: ", event, "at");
     if (attempts > 0)
         buffer_appendf(out, "Attempts: %d\n", attempts);
     append_fact(out, "Execution: ", event, "execution");
+    if (text_of(event, "url")[0] != '\0')
+        buffer_appendf(out, "Link: %s\n", text_of(event, "url"));
+    if (text_of(event, "output")[0] != '\0')
+        buffer_append_string(out, "\nLast lines of output:\n");
+    append_output(out, event, "  ");
     if (text_of(event, "execution")[0] != '\0')
         buffer_appendf(out, "\nTo see its output: chronosctl execution output %s\n", text_of(event, "execution"));
 }
@@ -213,6 +264,9 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
         buffer_append_string(&message->text, "- ");
         buffer_append_string(&message->text, text_of(event, "summary"));
         buffer_append_char(&message->text, '\n');
+        if (text_of(event, "url")[0] != '\0')
+            buffer_appendf(&message->text, "  %s\n", text_of(event, "url"));
+        append_output(&message->text, event, "    ");
     }
 }
 
@@ -240,6 +294,35 @@ static struct chronos_bytes bytes_of(const char *text)
 static void add(struct run_message *message, const char *key, const char *value)
 {
     message->items[message->count++] = (struct chronos_kv){bytes_of(key), bytes_of(value)};
+}
+
+static bool is_followed(const cJSON *event)
+{
+    const char *key = text_of(event, "alert_key");
+    for (const cJSON *later = event->next; later != NULL && key[0] != '\0'; later = later->next)
+        if (strcmp(text_of(later, "alert_key"), key) == 0)
+            return true;
+    return false;
+}
+
+static void count_down(cJSON *object, const char *name)
+{
+    cJSON *number = cJSON_GetObjectItemCaseSensitive(object, name);
+    if (cJSON_IsNumber(number))
+        (void)cJSON_SetNumberHelper(number, number->valuedouble - 1); /* returns the number */
+}
+
+/* Recoveries are listed last, so one would have the last word about a job that has failed again since. */
+static void drop_outdated(cJSON *tree, cJSON *events)
+{
+    for (cJSON *event = events->child, *next; event != NULL; event = next) {
+        next = event->next;
+        if (strcmp(text_of(event, "event"), "recovered") != 0 || !is_followed(event))
+            continue;
+        cJSON_Delete(cJSON_DetachItemViaPointer(events, event));
+        count_down(tree, "total");
+        count_down(cJSON_GetObjectItemCaseSensitive(tree, "counts"), "recovered");
+    }
 }
 
 /* The most serious ones first. */
@@ -297,13 +380,14 @@ static bool list_items(struct run_message *message, const char *notifier, cJSON 
     return true;
 }
 
-static enum status fill(struct run_message *message, const char *notifier, struct error *err)
+static enum status fill(struct run_message *message, const char *notifier, struct bytes public_url, struct error *err)
 {
     cJSON *events = cJSON_GetObjectItemCaseSensitive(message->tree, "events");
-    int total = number_of(message->tree, "total");
-    if (!cJSON_IsArray(events) || events->child == NULL || total <= 0)
+    if (!cJSON_IsArray(events) || events->child == NULL || number_of(message->tree, "total") <= 0)
         return error_set(err, STATUS_CORRUPT, "the message of this run has no events");
-    bool is_whole = sort_events(events) && add_summaries(events);
+    drop_outdated(message->tree, events);
+    const int total = number_of(message->tree, "total");
+    bool is_whole = sort_events(events) && add_summaries(events) && add_urls(events, public_url);
     if (is_whole && total <= 1)
         write_single(message, events->child);
     else if (is_whole)
@@ -314,7 +398,8 @@ static enum status fill(struct run_message *message, const char *notifier, struc
     return is_whole ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory for a message");
 }
 
-enum status run_message_init(struct run_message *message, const struct attempt *attempt, struct error *err)
+enum status run_message_init(struct run_message *message, const struct attempt *attempt, struct bytes public_url,
+                             struct error *err)
 {
     size_t prefix = sizeof NOTIFIER_PREFIX - 1;
     bool is_notifier = strncmp(attempt->job_name, NOTIFIER_PREFIX, prefix) == 0;
@@ -326,7 +411,7 @@ enum status run_message_init(struct run_message *message, const struct attempt *
     buffer_init(&message->json, JSON_BYTES_MAX);
     enum status status = json_parse(attempt->context, attempt->context_size, &message->tree, err);
     if (status == STATUS_OK)
-        status = fill(message, attempt->job_name + (is_notifier ? prefix : 0), err);
+        status = fill(message, attempt->job_name + (is_notifier ? prefix : 0), public_url, err);
     if (status != STATUS_OK)
         run_message_deinit(message);
     return status == STATUS_OK ? status : error_wrap(err, "the message of this run");

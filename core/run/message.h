@@ -17,7 +17,8 @@ struct run_message {
 };
 
 /* Empty for a run that is no notification. An error: the context in the state is invalid, or no memory. */
-must_use enum status run_message_init(struct run_message *message, const struct attempt *attempt, struct error *err);
+must_use enum status run_message_init(struct run_message *message, const struct attempt *attempt,
+                                      struct bytes public_url, struct error *err);
 void run_message_deinit(struct run_message *message); /* accepts a zeroed one */
 
 #endif

@@ -22,6 +22,7 @@ struct runner_config {
     uv_loop_t *loop;
     const struct clock *clock;
     const char *node_id;
+    struct bytes public_url;                /* for links in messages; empty: none. Borrowed until runner_free */
     const char *data_dir;                   /* the runner uses its folder local/ */
     const struct plugin_component *backend; /* storage backend for local/ */
     const cJSON *backend_options;

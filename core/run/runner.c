@@ -173,6 +173,7 @@ static enum status make_instances(struct runner *runner, const struct runner_con
             .options = config->executor_options != NULL ? config->executor_options[i] : NULL,
             .clock = config->clock,
             .node_id = runner->node_id,
+            .public_url = config->public_url,
             .output_limit = (uint64_t)config->captured_output_bytes,
             .trace_sample_rate = config->trace_sample_rate,
             .keys = config->keys,

@@ -78,15 +78,16 @@ static int64_t owed_troubles(const struct scheduler *s, const struct rules *noti
     if (reported == 0 || (alert == NULL && !job->enabled && !job->disabled_itself))
         return 0;
     int64_t owed = reported & ~(alert != NULL ? alert->delivered.troubles : 0);
-    bool is_outdated =
-        alert != NULL && (alert->given_up.event != EVENT_NONE || (watched->troubles >> alert->delivered.event & 1) == 0);
+    bool is_outdated = alert != NULL &&
+                       (alert->given_up.event != EVENT_NONE || (watched->troubles >> alert->delivered.event & 1) == 0);
     if (is_outdated)
         owed |= INT64_C(1) << trouble_worst(reported);
     return owed != 0 && notifier_chooses(s, notifier, watched->serial) ? owed : 0;
 }
 
 /* The same message is tried once an hour; another one, or one of an edited notifier, at once. */
-static int64_t retry_at(const struct scheduler *s, const struct rules *notifier, const struct alert *alert, int64_t events)
+static int64_t retry_at(const struct scheduler *s, const struct rules *notifier, const struct alert *alert,
+                        int64_t events)
 {
     if (alert == NULL || alert->given_up.stamp_ms == 0 || (events >> alert->given_up.event & 1) == 0 ||
         alert->given_up.version != notifier->job->version)
@@ -102,7 +103,8 @@ static void compare(struct scheduler *s, const struct rules *notifier, struct wa
     const bool closes = job == NULL || watched->troubles == 0;
     if ((closes && alert == NULL) || (alert != NULL && alert->is_sending) || notifier_has_events(s, notifier, watched))
         return;
-    int64_t events = closes ? notifier_events(&notifier->given) & INT64_C(1) << (job == NULL ? EVENT_DELETED : EVENT_RECOVERED)
+    int64_t events = closes ? notifier_events(&notifier->given) & INT64_C(1)
+                                                                      << (job == NULL ? EVENT_DELETED : EVENT_RECOVERED)
                             : owed_troubles(s, notifier, watched, job, alert);
     if (events == 0 && !closes)
         return;
@@ -119,7 +121,8 @@ void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owi
 {
     const struct job *job = scheduler_job(s, watched->serial);
     int64_t ignored;
-    if (s->notifiers == NULL || job_is_notifier(job) || (job != NULL && job_is_paused(s, job->serial, now_ms, &ignored)))
+    if (s->notifiers == NULL || job_sends_messages(job) ||
+        (job != NULL && job_is_paused(s, job->serial, now_ms, &ignored)))
         return;
     for (const struct rules *notifier = s->notifiers; notifier != NULL; notifier = notifier->next_notifier)
         if (notifier->job->enabled)

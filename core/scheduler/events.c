@@ -66,9 +66,9 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct even
                                     .scheduled_ms = row->scheduled_ms,
                                     .count = row->count,
                                     .source = (uint64_t)row->source,
-.notifier = (uint64_t)row->notifier,
-.is_of_round = !id_is_zero(&row->round),
-.in_flight = in_flight,
+                                    .notifier = (uint64_t)row->notifier,
+                                    .is_of_round = !id_is_zero(&row->round),
+                                    .in_flight = in_flight,
                                     .is_repeat = row->is_repeat != 0,
                                     .told = {event + 1, row->told.size}};
     memcpy(event->key.bytes, key.data, sizeof event->key.bytes);

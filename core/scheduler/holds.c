@@ -1,5 +1,5 @@
-/* Jobs that the leader can't schedule or place. It writes the reason to the state, so that all nodes show the same health
- * and notifiers report it. */
+/* Jobs that the leader can't schedule or place. It writes the reason to the state, so that all nodes show the same
+ * health and notifiers report it. */
 #include <stdio.h>
 #include <string.h>
 

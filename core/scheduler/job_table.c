@@ -5,8 +5,6 @@
 
 #include "scheduler/scheduler_internal.h"
 
-enum { BLOCK_JOBS = 64 };
-
 struct job_block {
     uint64_t number; /* of its jobs: serial / BLOCK_JOBS */
     uint64_t used;   /* bits of the elements that are jobs */

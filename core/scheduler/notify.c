@@ -31,7 +31,8 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
         return false;
     if (event->notifier != 0)
         return event->notifier == notifier->job->serial;
-    return (notifier->given.tells >> event->kind & 1) != 0 && (!event->is_repeat || notifier->given.tells_repeats != 0) &&
+    return (notifier->given.tells >> event->kind & 1) != 0 &&
+           (!event->is_repeat || notifier->given.tells_repeats != 0) &&
            !job_is_paused(s, event->serial, event->at_ms, &ignored) && notifier_chooses(s, notifier, event->serial);
 }
 

@@ -315,7 +315,10 @@ uint32_t scheduler_pauses(const struct scheduler *s, int64_t now_ms, struct sche
             continue;
         if (count < most)
             out[count] = (struct scheduler_pause){.id = pause->id,
+                                                  .from_ms = pause->from_ms,
                                                   .until_ms = pause->until_ms,
+                                                  .names = buffer_bytes(&pause->names),
+                                                  .tags = buffer_bytes(&pause->tags),
                                                   .is_of_all = pause->names.size == 0 && pause->tags.size == 0};
         count++;
     }
@@ -436,6 +439,6 @@ enum status resource_changed(struct scheduler *s, struct bytes change)
     else if ((status = resource_row_decode(row, &resource, &err)) == STATUS_OK)
         status = put_resource(s, kind, name, &resource);
     s->pauses_ms = s->events_ms = INT64_MIN; /* looked at anew */
-    s->walk.job = NULL; /* it has judged slots by what stood before */
+    s->walk.job = NULL;                      /* it has judged slots by what stood before */
     return status;
 }

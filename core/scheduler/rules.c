@@ -16,8 +16,8 @@ static struct bytes move_texts(char **at, struct bytes texts)
 
 static enum status copy_rules(struct rules *rules, const struct job_rules *given)
 {
-    size_t size =
-        given->exclude.size + given->only.size + given->locks.size + given->notify.size + given->tells_of.size + given->variables.size;
+    size_t size = given->exclude.size + given->only.size + given->locks.size + given->notify.size +
+                  given->tells_of.size + given->variables.size;
     char *texts = malloc(size > 0 ? size : 1), *at = texts;
     if (texts == NULL)
         return STATUS_NO_MEMORY;
@@ -44,7 +44,7 @@ static void leave_notifiers(struct scheduler *s, const struct rules *rules)
         *at = rules->next_notifier;
 }
 
-bool job_is_notifier(const struct job *job)
+bool job_sends_messages(const struct job *job)
 {
     return job != NULL && job->rules != NULL && job->rules->given.tells != 0;
 }

@@ -209,10 +209,11 @@ static void free_job(struct scheduler *s, struct job *job)
         run->job = NULL;
         run->job_next = run->job_previous = NULL;
     }
-    if (job_is_notifier(job))
+    if (job_sends_messages(job))
         alerts_forget(s, job->serial);
     watched_changed(s, watched_find(s, job->serial));
-    s->holds.cursor -= s->holds.cursor % JOB_BLOCK_SIZE + (s->holds.cursor >= JOB_BLOCK_SIZE ? JOB_BLOCK_SIZE : 0); /* a block may go */
+    s->holds.cursor -=
+        s->holds.cursor % BLOCK_JOBS + (s->holds.cursor >= BLOCK_JOBS ? BLOCK_JOBS : 0); /* a block may go */
     demand_release(s, job->demand);
     rules_free(s, job);
     schedule_pool_release(&s->schedules, job->schedule);
@@ -553,7 +554,8 @@ enum status scheduler_load(struct scheduler *s, struct state_view *view, struct 
         state_walk walk;
     } steps[] = {{STATE_NODES, load_node},   {STATE_RESOURCES, load_resource}, {STATE_SCHED, load_job},
                  {STATE_MARKS, load_marks},  {STATE_TALLIES, load_tally},      {STATE_OPEN, load_run},
-                 {STATE_EVENTS, load_event}, {STATE_BACKFILLS, load_backfill}, {STATE_HEALTH, load_health}, {STATE_ALERTS, load_alert}};
+                 {STATE_EVENTS, load_event}, {STATE_BACKFILLS, load_backfill}, {STATE_HEALTH, load_health},
+                 {STATE_ALERTS, load_alert}};
     struct loading loading = {.s = s, .err = err, .status = STATUS_OK};
     clear(s);
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {

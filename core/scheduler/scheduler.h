@@ -169,11 +169,12 @@ struct scheduler_zone_events {
 must_use bool scheduler_reload_zones(struct scheduler *scheduler, struct state_view *view, int64_t now_ms,
                                      const struct scheduler_zone_events *events);
 
-/* The pauses in force; ids are borrowed until the next change. Returns their number, of which `out` gets `most`. */
+/* The pauses in force; texts are borrowed until the next change. Returns their number, of which `out` gets `most`. */
 struct scheduler_pause {
     const char *id;
-    int64_t until_ms; /* INT64_MAX: without end */
-    bool is_of_all;   /* it holds every job */
+    int64_t from_ms, until_ms; /* INT64_MAX: without end */
+    struct bytes names, tags;  /* texts, as for `selects` */
+    bool is_of_all;            /* it holds every job */
 };
 uint32_t scheduler_pauses(const struct scheduler *scheduler, int64_t now_ms, struct scheduler_pause *out,
                           uint32_t most);

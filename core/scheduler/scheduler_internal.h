@@ -69,6 +69,7 @@ struct pass {
 };
 
 /* job_table.c: jobs stay where they are until they are removed. */
+enum { BLOCK_JOBS = 64 };
 struct job_block;
 struct job_table {
     struct job_block **blocks; /* ascending */
@@ -123,9 +124,9 @@ struct run {
     bool home_gone; /* `pinned`, but the node is unknown */
     bool in_flight;
     uint8_t reason;
-    bool is_warned; /* as in open_run */
+    bool is_warned;  /* as in open_run */
     bool keeps_turn; /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
-    bool is_ruled;  /* has a struct ruled_run */
+    bool is_ruled;   /* has a struct ruled_run */
 };
 
 /* What only runs of jobs with rules need. */
@@ -161,7 +162,7 @@ struct node {
     bool is_watched; /* heard_ms is valid */
     /* monotonic: time of this session's newest answered beat, or since when the leader waits for one */
     int64_t heard_ms;
-    int64_t lost_ms; /* wall clock since when it is NODE_LOST; 0: it is not */
+    int64_t lost_ms;                           /* wall clock since when it is NODE_LOST; 0: it is not */
     int64_t lease_ms;                          /* 0: it does not end */
     uint64_t placed;                           /* number of its newest run, to compare nodes; 0: it never got one */
     uint32_t capacity, active, active_catchup; /* attempts of this session, including those in commands in flight */
@@ -297,11 +298,11 @@ struct run *scheduler_find_run(const struct scheduler *s, const struct id *execu
 /* Adds the job to the heap of due jobs or removes it, as its state requires. */
 void scheduler_queue_job(struct scheduler *s, struct job *job);
 void scheduler_dequeue_job(struct scheduler *s, struct job *job);
-void scheduler_attend(struct scheduler *s, struct job *job); /* checks the job's waiting runs at the next call */
+void scheduler_attend(struct scheduler *s, struct job *job);      /* checks the job's waiting runs at the next call */
 int64_t scheduler_wait_ms(const struct scheduler *s, int64_t ms); /* by wait_divisor */
 
 /* rules.c */
-bool job_is_notifier(const struct job *job); /* accepts NULL */
+bool job_sends_messages(const struct job *job); /* accepts NULL */
 must_use enum status rules_set(struct scheduler *s, struct job *job, const struct job_spec *spec);
 void rules_free(struct scheduler *s, struct job *job);
 bool rules_next_slot(const struct job *job, int64_t from_ms, int64_t *ret_ms);
@@ -375,7 +376,7 @@ struct pending_event {
     uint64_t source, notifier; /* as in event_row */
     bool in_flight, is_refused, is_repeat, is_of_round;
     struct pending_event *earlier, *later; /* of a message: in the list of its job */
-    struct bytes told; /* behind the struct */
+    struct bytes told;                     /* behind the struct */
 };
 /* A run of the job for these events. False: no command can be begun now. */
 bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_cause *cause,
@@ -385,7 +386,8 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
 void messages_propose(struct scheduler *s, int64_t now_ms);
 bool notifier_chooses(const struct scheduler *s, const struct rules *notifier, uint64_t serial);
 struct watched;
-bool notifier_has_events(struct scheduler *s, const struct rules *notifier, const struct watched *watched); /* to send */
+bool notifier_has_events(struct scheduler *s, const struct rules *notifier,
+                         const struct watched *watched); /* to send */
 
 /* watch.c */
 struct watched {
@@ -397,8 +399,8 @@ struct watched {
     struct heap_node look;              /* key: when the leader looks at it next */
     uint32_t in_flight;                 /* items of commands */
 };
-struct watched *watched_find(const struct scheduler *s, uint64_t serial); /* NULL: none */
-struct watched *watched_need(struct scheduler *s, uint64_t serial);       /* makes one; NULL: no memory */
+struct watched *watched_find(const struct scheduler *s, uint64_t serial);          /* NULL: none */
+struct watched *watched_need(struct scheduler *s, uint64_t serial);                /* makes one; NULL: no memory */
 void watched_look_at(struct scheduler *s, struct watched *watched, int64_t at_ms); /* or earlier; accepts NULL */
 void watched_changed(struct scheduler *s, struct watched *watched); /* frees it if nothing is left; accepts NULL */
 void watched_all_changed(struct scheduler *s);
@@ -427,7 +429,8 @@ struct owing {
     struct owed items[DECISIONS_PER_ENTRY_MAX];
     struct watched *jobs[DECISIONS_PER_ENTRY_MAX];
 };
-void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owing, int64_t now_ms); /* NOTIFIERS_MAX items */
+void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owing,
+                 int64_t now_ms); /* NOTIFIERS_MAX items */
 void alerts_propose(struct scheduler *s, const struct owing *owing);
 
 /* holds.c */
@@ -436,8 +439,8 @@ struct holding {
     struct hold items[HOLDS_PER_ENTRY_MAX];
     struct watched *jobs[HOLDS_PER_ENTRY_MAX];
 };
-uint64_t hold_hash(const char *why); /* 0 for "" */
-void hold_watch(struct scheduler *s, const struct job *job); /* the job has changed */
+uint64_t hold_hash(const char *why);                                                   /* 0 for "" */
+void hold_watch(struct scheduler *s, const struct job *job);                           /* the job has changed */
 bool hold_look(struct scheduler *s, struct watched *watched, struct holding *holding); /* true: it has added an item */
 void holds_propose(struct scheduler *s, const struct holding *holding);
 void holds_follow_nodes(struct scheduler *s, int64_t now_ms);
@@ -488,7 +491,8 @@ struct demand *demand_of_job(struct scheduler *s, const struct job_spec *spec);
 /* As demand_of_job; job NULL: deleted. */
 struct demand *demand_of_run(struct scheduler *s, const struct job *job, const char *executor, const char *node);
 bool demand_is_for_all(const struct demand *demand);
-void demand_describe(const struct demand *demand, char *out, size_t size); /* the executor "shell" and the tag gpu=yes */
+void demand_describe(const struct demand *demand, char *out,
+                     size_t size); /* the executor "shell" and the tag gpu=yes */
 /* From now on the run only needs that node. */
 must_use enum status run_pin(struct scheduler *s, struct run *run, const char *node);
 void demand_release(struct scheduler *s, struct demand *demand); /* accepts NULL */

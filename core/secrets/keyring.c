@@ -279,6 +279,14 @@ static enum status open_with(const struct key *key, const char *context, struct 
     return status;
 }
 
+bool keyring_has(const struct keyring *keyring, const char *name)
+{
+    struct key key;
+    bool is_there = keyring != NULL && find_key(keyring, name, &key);
+    explicit_bzero(&key, sizeof key);
+    return is_there;
+}
+
 enum status keyring_open(const struct keyring *keyring, const char *name, const char *context, struct bytes sealed,
                          struct buffer *out, struct error *err)
 {

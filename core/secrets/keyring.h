@@ -27,6 +27,7 @@ must_use enum status keyring_parse(struct keyring *keyring, const char *label, s
 
 /* Writes the name of the key that encrypts. False: there is none. */
 bool keyring_current(const struct keyring *keyring, char out[SECRET_KEY_NAME_SIZE]);
+bool keyring_has(const struct keyring *keyring, const char *key);
 /* Appends the encrypted text in base64, which can be decrypted only with the same `context`. NOT_FOUND: there is no
  * key. */
 must_use enum status keyring_seal(const struct keyring *keyring, const char *context, struct bytes plain,

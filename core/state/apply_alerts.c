@@ -58,7 +58,8 @@ enum status alert_send(struct apply *a, uint64_t notifier, const struct event_ro
         status = load_alert(a, notifier, serial, &alert);
     if (status && status != STATUS_NOT_FOUND)
         return status;
-    (void)snprintf(alert.job_name, sizeof alert.job_name, "%s", event->job_name.size > 0 ? (const char *)event->job_name.data : "");
+    (void)snprintf(alert.job_name, sizeof alert.job_name, "%s",
+                   event->job_name.size > 0 ? (const char *)event->job_name.data : "");
     if (status && id_is_zero(&event->job)) /* an event of level 2 */
         memcpy(alert.key, alert.job_name, sizeof alert.key);
     else if (status)
@@ -85,7 +86,8 @@ static bool is_delivered(const struct open_run *message, const struct run_end *e
 {
     static const char partly[] = "[progress: delivered ";
     bool is_request = message->history_count > 0 && message->history[message->history_count - 1].status_code >= 0;
-    return end->status == RUN_SUCCESS || (!is_request && strncmp(run_error(message, end), partly, sizeof partly - 1) == 0);
+    return end->status == RUN_SUCCESS ||
+           (!is_request && strncmp(run_error(message, end), partly, sizeof partly - 1) == 0);
 }
 
 static void give_up(const struct apply *a, const struct open_run *message, const struct run_end *end,
@@ -100,7 +102,8 @@ static void give_up(const struct apply *a, const struct open_run *message, const
     alert->given_up.is_alone = was_refused(message);
 }
 
-static enum status end_alert(struct apply *a, const struct open_run *message, const struct run_end *end, uint64_t serial)
+static enum status end_alert(struct apply *a, const struct open_run *message, const struct run_end *end,
+                             uint64_t serial)
 {
     struct alert_row alert;
     enum status status = load_alert(a, message->serial, serial, &alert);
@@ -160,7 +163,8 @@ static enum status owe_one(struct apply *a, const struct owed *owed)
     if (status && status != STATUS_NOT_FOUND)
         return status;
     bool can_close = !status && health.troubles == 0;
-    int64_t events = owed->events & (can_close ? 1 << EVENT_RECOVERED | 1 << EVENT_DELETED : health.troubles & ~TROUBLE_BLOCKED);
+    int64_t events =
+        owed->events & (can_close ? 1 << EVENT_RECOVERED | 1 << EVENT_DELETED : health.troubles & ~TROUBLE_BLOCKED);
     if (!id_is_zero(&alert.message) || (events == 0 && (owed->events != 0 || !can_close))) {
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;

@@ -66,8 +66,9 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
         if (run.pinned)
             memcpy(run.node, command->nodes[slot.home - 1].name, sizeof run.node);
         if (run.pinned && a->is_level_3)
-            status = round_join(a, spec, &marks, &run, &siblings,
-                                count_siblings(*slots, command->slot_count - i - 1, command->node_count, slot.scheduled_ms));
+            status =
+                round_join(a, spec, &marks, &run, &siblings,
+                           count_siblings(*slots, command->slot_count - i - 1, command->node_count, slot.scheduled_ms));
         if (!status)
             status = begin_run(a, spec, &marks, &run, false, NULL);
         backfill->active += run.phase != 0;

@@ -110,15 +110,15 @@ static enum status publish_dropped(struct apply *a, uint64_t serial, const struc
 }
 
 /* Level 3: due times without a run count for health, and are ends for the jobs below. */
-static enum status follow_dropped(struct apply *a, uint64_t serial, struct job_marks *marks, const struct decision *decision,
-                                  const struct decided_range *dropped)
+static enum status follow_dropped(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                  const struct decision *decision, const struct decided_range *dropped)
 {
     enum status status = health_miss(a, serial, dropped, decision->slot_count > 0);
     return status || (marks->flags & MARKS_HAS_DEPENDENTS) == 0 ? status : round_drop(a, serial, marks, dropped);
 }
 
-static enum status drop_range(struct apply *a, const struct job_spec *spec, struct job_marks *marks, const struct decision *decision,
-                              const struct decided_range *dropped)
+static enum status drop_range(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                              const struct decision *decision, const struct decided_range *dropped)
 {
     uint64_t serial = spec->serial;
     bool is_alone = decision->range_count == 1 && decision->slot_count == 0, joined = false;
@@ -205,8 +205,10 @@ enum status run_decision(struct apply *a, struct decision_reader *decision, cons
                          struct job_marks *marks, const struct placement_node *nodes, uint32_t node_count)
 {
     enum status status = STATUS_OK;
-    struct left_out left = {.a = a, .spec = spec, .marks = marks, .decision = &decision->decision, .ranges = decision->ranges};
-    struct beginning b = {.slots = decision->slots, .left = decision->decision.slot_count, .nodes = nodes, .node_count = node_count};
+    struct left_out left = {
+        .a = a, .spec = spec, .marks = marks, .decision = &decision->decision, .ranges = decision->ranges};
+    struct beginning b = {
+        .slots = decision->slots, .left = decision->decision.slot_count, .nodes = nodes, .node_count = node_count};
     begin_runs_of_job(a);
     for (uint32_t i = 0; !status && i < decision->decision.range_count; i++) {
         struct decided_range range = take_range(&decision->ranges);
@@ -443,7 +445,8 @@ static enum status take_cause(struct apply *a, struct triggering *t)
     if (!status && !are_there)
         return apply_refuse(a, STATUS_STALE);
     if (!status)
-        status = t->cause.trigger == TRIGGER_NOTIFICATION ? take_message(a, &t->cause, t->spec, &t->extras) : take_starts(a, t);
+        status = t->cause.trigger == TRIGGER_NOTIFICATION ? take_message(a, &t->cause, t->spec, &t->extras)
+                                                          : take_starts(a, t);
     t->extras.no_dependents = t->cause.no_dependents;
     t->extras.link = t->cause.link;
     return status;

@@ -93,7 +93,8 @@ enum status note_end(struct apply *a, const struct open_run *run, const struct r
     return add_event(a, &event);
 }
 
-enum status note_disabled(struct apply *a, const struct job_spec *spec, enum run_status ended, int64_t failures, int64_t scheduled_ms, const struct id *execution)
+enum status note_disabled(struct apply *a, const struct job_spec *spec, enum run_status ended, int64_t failures,
+                          int64_t scheduled_ms, const struct id *execution)
 {
     if (a->state->work.notifier_count == 0)
         return STATUS_OK;

@@ -245,7 +245,8 @@ static enum status count_skip(struct apply *a, uint64_t serial, const struct job
     return status || reason != REASON_CATCHUP_WINDOW ? status : report(a, serial, result, EVENT_MISSED, 1);
 }
 
-static enum status count_health(struct apply *a, uint64_t serial, struct job_marks *marks, const struct job_result *result, bool counts)
+static enum status count_health(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                const struct job_result *result, bool counts)
 {
     if (result->end.status == RUN_SUCCESS)
         return count_success(a, serial, marks, result, counts);
@@ -266,7 +267,8 @@ enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks 
         marks->success_ms = result->completed_ms;
     if (marks->deleted)
         return STATUS_OK;
-    enum status status = (result->flags & STEP_IS_OLD_VERSION) != 0 ? STATUS_OK : count_health(a, serial, marks, result, counts);
+    enum status status =
+        (result->flags & STEP_IS_OLD_VERSION) != 0 ? STATUS_OK : count_health(a, serial, marks, result, counts);
     return status || (marks->flags & MARKS_HAS_RULES) == 0 ? status : note_last_run(a, serial, marks);
 }
 

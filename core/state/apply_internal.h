@@ -189,10 +189,10 @@ must_use enum status disable_job(struct apply *a, struct job_spec *spec, struct 
 /* Ends the runs that no node has got yet; for REASON_DISABLED only those of the schedule and of dependencies. Changes
  * `marks`; the caller saves it. */
 must_use enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks *marks, enum reason reason,
- bool only_queued);
+                                       bool only_queued);
 /* disable_on_failure and max_silence, for a result that this run stands for. */
 must_use enum status count_result(struct apply *a, uint64_t serial, struct job_marks *marks, enum run_status ended,
- int64_t scheduled_ms, const struct id *execution);
+                                  int64_t scheduled_ms, const struct id *execution);
 /* Runs that level 2 has created under `placement: all`: combines *ret with the status of the slot's other runs. */
 must_use enum status end_of_slot(struct apply *a, const struct open_run *run, enum run_status *ret, bool *ret_is_last);
 /* The locks of an ended run, and its place in a backfill. */
@@ -244,8 +244,8 @@ must_use enum status remove_event(struct apply *a, const struct event_key *key);
 must_use enum status note_end(struct apply *a, const struct open_run *run, const struct run_end *end,
                               struct job_marks *marks, uint32_t failures);
 /* Tells them that the job is disabled because of its failures, this run's being the last. */
-must_use enum status note_disabled(struct apply *a, const struct job_spec *spec, enum run_status ended, int64_t failures,
- int64_t scheduled_ms, const struct id *execution);
+must_use enum status note_disabled(struct apply *a, const struct job_spec *spec, enum run_status ended,
+                                   int64_t failures, int64_t scheduled_ms, const struct id *execution);
 /* `why`: a text for people, at most RUN_ERROR_MAX bytes. */
 must_use enum status note_quarantined(struct apply *a, const struct job_spec *spec, const char *why);
 must_use enum status note_missed(struct apply *a, const struct job_spec *spec, const struct decided_range *range);

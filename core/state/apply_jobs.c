@@ -162,7 +162,8 @@ static enum status run_due(struct apply *a, const struct decision *due, struct d
 }
 
 /* A person disables the job. Slots that were due before still start, unless they have to wait for other runs. */
-static enum status run_due_and_stop(struct apply *a, const struct decision *due, struct decision_reader *slots, struct job *job)
+static enum status run_due_and_stop(struct apply *a, const struct decision *due, struct decision_reader *slots,
+                                    struct job *job)
 {
     if (!a->is_level_3 || !job->spec.enabled)
         return run_due(a, due, slots, job);
@@ -216,7 +217,7 @@ static enum status settle_strikes(struct apply *a, struct job *job, const struct
 {
     if (!a->is_tagged || !after->enabled || job->spec.enabled)
         return STATUS_OK;
-    job->marks.flags &= (uint16_t)~(MARKS_IS_QUARANTINED | MARKS_DISABLED_ITSELF);
+    job->marks.flags &= (uint16_t) ~(MARKS_IS_QUARANTINED | MARKS_DISABLED_ITSELF);
     return forget_strikes(a, after->serial);
 }
 

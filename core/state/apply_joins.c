@@ -101,7 +101,8 @@ static enum status skip_for(struct apply *a, struct step *step, const struct par
 
 /* --- `depends_match: all`, and jobs with one parent --- */
 
-/* Moves the cursor to the first parent that has not ended as asked, *ret. NOT_FOUND: all have. `runs` gets their runs. */
+/* Moves the cursor to the first parent that has not ended as asked, *ret. NOT_FOUND: all have. `runs` gets their runs.
+ */
 static enum status find_obstacle(struct apply *a, const struct step *arrived, struct step *step, struct parent *ret,
                                  struct parent_runs *runs)
 {

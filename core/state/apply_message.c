@@ -80,7 +80,8 @@ static enum status write_output(struct apply *a, struct json_writer *w, struct b
     struct execution_row row;
     struct bytes bytes;
     cJSON *run = NULL;
-    enum status status = execution.size == ID_SIZE ? apply_get(a, STATE_EXECUTIONS, execution, &bytes) : STATUS_NOT_FOUND;
+    enum status status =
+        execution.size == ID_SIZE ? apply_get(a, STATE_EXECUTIONS, execution, &bytes) : STATUS_NOT_FOUND;
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     if (execution_row_decode(bytes, &row, a->err) || json_parse(row.json.data, row.json.size, &run, a->err))
@@ -108,7 +109,8 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
     if (is_first)
         buffer_append(&a->state->alerted, job.bytes, sizeof job.bytes);
     json_member_string(w, "alert_key", key);
-    return notifier->rules.tells_output && event->kind == EVENT_FAILED ? write_output(a, w, event->executions) : STATUS_OK;
+    return notifier->rules.tells_output && event->kind == EVENT_FAILED ? write_output(a, w, event->executions)
+                                                                       : STATUS_OK;
 }
 
 static enum status take_event(struct apply *a, struct json_writer *w, const struct job_spec *notifier, uint32_t index,

@@ -323,5 +323,5 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     marks->newest = run->execution;
     lane->active++;
     return admission.verdict == ADMIT_WAIT ? begin_waiting(a, spec, marks, lane, run)
-                                             : begin_at_once(a, spec, run, node);
+                                           : begin_at_once(a, spec, run, node);
 }

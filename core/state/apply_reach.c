@@ -82,7 +82,8 @@ static enum status advance(struct apply *a, struct search *search)
 {
     struct visit *top = search->top;
     bool is_decided = search->is_judged && search->is_reached == top->is_any;
-    enum status status = is_decided ? STATUS_NOT_FOUND : next_link(a, LINK_PARENT, top->serial, top->parent, &top->parent);
+    enum status status =
+        is_decided ? STATUS_NOT_FOUND : next_link(a, LINK_PARENT, top->serial, top->parent, &top->parent);
     if (status != STATUS_NOT_FOUND)
         return status ? status : enter(a, search, top->parent);
     top->is_reached = search->is_reached;

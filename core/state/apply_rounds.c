@@ -70,7 +70,8 @@ static enum status repair(struct apply *a, struct step *step, struct open_run *f
 static struct bytes behind_name(struct bytes document)
 {
     const char *comma = memchr(document.data, ',', document.size);
-    return comma != NULL ? (struct bytes){comma, document.size - (size_t)(comma - (const char *)document.data)} : document;
+    return comma != NULL ? (struct bytes){comma, document.size - (size_t)(comma - (const char *)document.data)}
+                         : document;
 }
 
 static enum status get_document(struct apply *a, enum state_table table, struct bytes key, struct bytes *ret)
@@ -142,8 +143,8 @@ enum status round_begin(struct apply *a, const struct job_spec *spec, const stru
     return status ? status : save_step(a, &step);
 }
 
-enum status round_join(struct apply *a, const struct job_spec *spec, const struct job_marks *marks, struct open_run *run,
-                       struct siblings *siblings, uint32_t following)
+enum status round_join(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                       struct open_run *run, struct siblings *siblings, uint32_t following)
 {
     if (siblings->left > 0) {
         siblings->left--;
@@ -253,7 +254,8 @@ static enum status end_in_step(struct apply *a, const struct open_run *run, stru
     if (status)
         return status;
     take_end(&step.row, run, result);
-    bool may_disable = run_status_is_failure((enum run_status)step.row.end.status) && (marks->flags & MARKS_HAS_RULES) != 0;
+    bool may_disable =
+        run_status_is_failure((enum run_status)step.row.end.status) && (marks->flags & MARKS_HAS_RULES) != 0;
     if (may_disable && (end->status == RUN_SKIPPED || end->status == RUN_CANCELLED))
         return step_end_later(a, &step); /* the caller may be in the middle of the job's runs, or of an edit */
     step.row.open--;

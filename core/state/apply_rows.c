@@ -57,7 +57,8 @@ struct buffer *apply_new_row(struct apply *a)
 enum status apply_put_row(struct apply *a, enum state_table table, struct bytes key)
 {
     const struct buffer *row = &a->state->row;
-    return row->failed ? apply_buffer_failed(a, row, state_table_name(table)) : apply_put(a, table, key, buffer_bytes(row));
+    return row->failed ? apply_buffer_failed(a, row, state_table_name(table))
+                       : apply_put(a, table, key, buffer_bytes(row));
 }
 
 enum status apply_publish(struct apply *a, enum state_change_kind kind, struct bytes key, struct bytes row)
@@ -95,7 +96,7 @@ static enum status list_keys(struct apply *a, enum state_table table, struct buf
 }
 
 enum status apply_each_key(struct apply *a, enum state_table table,
-                            enum status (*step)(struct apply *a, struct bytes key))
+                           enum status (*step)(struct apply *a, struct bytes key))
 {
     struct buffer keys;
     buffer_init(&keys, UINT32_MAX);

@@ -85,8 +85,7 @@ enum status has_had_all_runs(struct apply *a, const struct job_spec *spec, bool 
 
 /* --- a job that disables itself --- */
 
-enum status disable_job(struct apply *a, struct job_spec *spec, struct job_marks *marks,
-                        enum disabled_reason reason)
+enum status disable_job(struct apply *a, struct job_spec *spec, struct job_marks *marks, enum disabled_reason reason)
 {
     struct bytes bytes;
     struct job_row job;
@@ -123,11 +122,13 @@ static bool is_skipped_for(const struct open_run *run, enum reason reason)
 {
     if (run->attempt > 0 || run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING)
         return false;
-    bool is_due = run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_DEPENDENCY;
+    bool is_due =
+        run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_DEPENDENCY;
     return reason != REASON_DISABLED || (is_due && !run_is_old(run));
 }
 
-enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks *marks, enum reason reason, bool only_queued)
+enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks *marks, enum reason reason,
+                              bool only_queued)
 {
     uint32_t count = 0;
     enum status status = list_open_runs(a, serial, &count);

@@ -34,7 +34,8 @@ static void count_end(struct job_marks *marks, const struct open_run *run, enum 
 }
 
 /* For the metrics of the job. */
-static void note_times(const struct apply *a, struct job_marks *marks, const struct open_run *run, const struct run_end *end)
+static void note_times(const struct apply *a, struct job_marks *marks, const struct open_run *run,
+                       const struct run_end *end)
 {
     int64_t duration_ms = end->duration_ms >= 0 ? end->duration_ms : end->completed_ms - run->started_ms;
     if (end->status == RUN_SUCCESS && !a->is_level_3)

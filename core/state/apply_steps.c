@@ -149,7 +149,8 @@ static enum status note_newest(struct apply *a, const struct step *step)
 {
     const struct step_row *row = &step->row;
     struct job_tally tally;
-    if ((row->flags & ROUND_IS_OLD) != 0 || id_is_zero(&row->execution) || reason_is_overlap((enum reason)row->end.cause))
+    if ((row->flags & ROUND_IS_OLD) != 0 || id_is_zero(&row->execution) ||
+        reason_is_overlap((enum reason)row->end.cause))
         return STATUS_OK;
     enum status status = load_tally(a, step->serial, &tally);
     if (status || row->scheduled_ms < tally.newest_round_ms)
@@ -212,7 +213,11 @@ enum status step_settle_stored(struct apply *a, struct step *step)
 
 enum status step_end_later(struct apply *a, const struct step *step)
 {
-    struct event_row event = {.kind = EVENT_DEPENDENTS, .serial = (int64_t)step->serial, .at_ms = a->wall_ms, .count = STEP_ENDS, .round = step->round};
+    struct event_row event = {.kind = EVENT_DEPENDENTS,
+                              .serial = (int64_t)step->serial,
+                              .at_ms = a->wall_ms,
+                              .count = STEP_ENDS,
+                              .round = step->round};
     enum status status = save_step(a, step);
     return status ? status : add_event(a, &event);
 }

@@ -56,7 +56,9 @@ static enum status count_job(struct apply *a, const struct strike *strike, uint6
     memcpy(jobs + plugin.jobs.size, job.bytes, sizeof job.bytes);
     plugin = (struct strike_row){.at_ms = a->wall_ms, .jobs = {jobs, plugin.jobs.size + sizeof job.bytes}};
     status = put_strikes(a, &key, &plugin);
-    return status || !strike_row_quarantines(&plugin) ? status : apply_publish(a, CHANGE_PLUGIN, key_of(&key), buffer_bytes(&a->state->row));
+    return status || !strike_row_quarantines(&plugin)
+               ? status
+               : apply_publish(a, CHANGE_PLUGIN, key_of(&key), buffer_bytes(&a->state->row));
 }
 
 /* The job is not quarantined any more. A plugin that is stays so, until somebody releases it. */

@@ -82,7 +82,8 @@ static enum status look_back(struct apply *a, const struct job_marks *marks, str
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-static enum status find_troubles(struct apply *a, uint64_t serial, const struct job_marks *marks, struct health_row *ret)
+static enum status find_troubles(struct apply *a, uint64_t serial, const struct job_marks *marks,
+                                 struct health_row *ret)
 {
     struct job_tally tally = {.is_silent = 0};
     bool is_quarantined = (marks->flags & MARKS_IS_QUARANTINED) != 0;
@@ -143,7 +144,8 @@ static enum status is_chosen(struct apply *a, const struct job_spec *notifier, c
 {
     struct job_row job;
     struct bytes row;
-    *ret = notifier->rules.tells_of.size == 0 || texts_have(spec->rules.notify, notifier->name + strlen(NOTIFIER_PREFIX));
+    *ret =
+        notifier->rules.tells_of.size == 0 || texts_have(spec->rules.notify, notifier->name + strlen(NOTIFIER_PREFIX));
     if (*ret)
         return STATUS_OK;
     enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(spec->id), &row);
@@ -184,7 +186,8 @@ static enum status open_alerts(struct apply *a, const struct job_spec *spec, int
     for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
         struct id id;
         status = store_cursor_move(&cursor, op, prefix, &key, &row, a->err);
-        if (status || key.size < prefix.size || memcmp(key.data, prefix.data, prefix.size) != 0 || row.size != 1 + ID_SIZE)
+        if (status || key.size < prefix.size || memcmp(key.data, prefix.data, prefix.size) != 0 ||
+            row.size != 1 + ID_SIZE)
             break;
         memcpy(id.bytes, (const uint8_t *)row.data + 1, ID_SIZE);
         status = apply_get(a, STATE_JOBS, KEY_BYTES(id), &job);

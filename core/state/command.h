@@ -77,7 +77,7 @@ enum {
     COMMAND_FIELD_KEPT = COMMAND_FIELD_OWN + 1,  /* of SWEEP: u32, see sweep_add_kept */
     COMMAND_FIELD_TAIL = COMMAND_FIELD_OWN,      /* of PING: ping.tail */
     COMMAND_FIELD_RID = COMMAND_FIELD_OWN + 1,   /* of PING: i64, ping.rid */
-    COMMAND_FIELD_TIMES = COMMAND_FIELD_OWN, /* of FOLLOW: struct source_times for each event */
+    COMMAND_FIELD_TIMES = COMMAND_FIELD_OWN,     /* of FOLLOW: struct source_times for each event */
     COMMAND_FIELD_SCHEDULED = COMMAND_FIELD_OWN + 1,
     COMMAND_FIELD_VERSION = COMMAND_FIELD_OWN + 2,
     COMMAND_FIELD_EVENTS = COMMAND_FIELD_OWN + 3,
@@ -236,7 +236,7 @@ struct trigger_cause {
     uint32_t job_version;              /* REPLAY: that of the run; 0: the newest */
     char executor[EXECUTOR_TEXT_SIZE]; /* with job_version: its executor */
     bool no_dependents;
-    struct bytes link; /* see struct run_extras; borrowed */
+    struct bytes link;  /* see struct run_extras; borrowed */
     struct id replayed; /* REPLAY at level 3: the round of the run; zero: not given */
     /* DEPENDENCY: the START event that it answers. NOTIFICATION: those that the message tells (none: a sample, for a
      * test); `is_last`: nobody else is to be told. The command takes effect only while all of them are there. */
@@ -465,8 +465,8 @@ void release_encode(const char *executor, struct buffer *out);
 
 /* --- feature level 3 --- */
 
-/* OWE: makes events for one notifier, about the present state of a job. STALE: the job has changed, or a message about it
- * is being sent. */
+/* OWE: makes events for one notifier, about the present state of a job. STALE: the job has changed, or a message about
+ * it is being sent. */
 struct owed {
     uint64_t notifier, serial;
     uint32_t events; /* a bit for each enum job_event; 0: the alert is over, and the notifier does not report that */

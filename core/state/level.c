@@ -43,6 +43,7 @@ enum status apply_feature_level(struct apply *a)
     work->feature_level = level;
     if (level >= LEVEL_ROUNDS && !a->is_level_3)
         status = upgrade_to_rounds(a);
-    return status ? status : apply_put(a, STATE_META, (struct bytes){meta_feature_level, strlen(meta_feature_level)},
-                     (struct bytes){row, sizeof row});
+    return status ? status
+                  : apply_put(a, STATE_META, (struct bytes){meta_feature_level, strlen(meta_feature_level)},
+                              (struct bytes){row, sizeof row});
 }

@@ -1,5 +1,5 @@
-/* Members of a struct as tagged fields (fields.h): int64_t, ids, texts and lists of texts. Members that are zero or empty are not
- * written, and a reader passes over tags that it does not know. */
+/* Members of a struct as tagged fields (fields.h): int64_t, ids, texts and lists of texts. Members that are zero or
+ * empty are not written, and a reader passes over tags that it does not know. */
 #ifndef CHRONOS_STATE_MEMBERS_H
 #define CHRONOS_STATE_MEMBERS_H
 

@@ -70,8 +70,8 @@ enum {
     X(FAILURES, "failures", "The job was disabled after too many failed runs in a row.")                               \
     X(NO_PING, "no_ping", "No ping came in time.")                                                                     \
     X(PING, "ping", "The job runs elsewhere, and no ping has come yet.")                                               \
-    X(QUARANTINED, "quarantined", "The job is quarantined, because its runs crashed the plugin of its executor.") \
-    X(PARENT, "parent", "A job that this one depends on did not end as asked.") \
+    X(QUARANTINED, "quarantined", "The job is quarantined, because its runs crashed the plugin of its executor.")      \
+    X(PARENT, "parent", "A job that this one depends on did not end as asked.")                                        \
     X(DISABLED, "disabled", "The job was disabled before the run could start.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")

@@ -27,7 +27,10 @@ must_use enum status row_close(const struct reader *r, const char *what, struct 
 void put_fields_row(struct buffer *out, const void *from, const struct member_field *table, size_t count);
 must_use enum status take_fields_row(struct bytes row, const char *what, void *ret, const struct member_field *table,
                                      size_t count, struct error *err);
-#define MEMBER(tag, type, member, kind) {tag, offsetof(struct type, member), sizeof((struct type *)NULL)->member, kind}
+#define MEMBER(tag, type, member, kind)                                                                                \
+    {                                                                                                                  \
+        tag, offsetof(struct type, member), sizeof((struct type *)NULL)->member, kind                                  \
+    }
 #define INT(tag, type, member) MEMBER(tag, type, member, MEMBER_INT64)
 #define TEXTS(tag, type, member) MEMBER(tag, type, member, MEMBER_TEXTS)
 #define BYTES(tag, type, member) MEMBER(tag, type, member, MEMBER_BYTES)

@@ -12,12 +12,12 @@ static const struct member_field round_fields[] = {
     INT(4, round_row, is_restored), ID(5, round_row, backfill), INT(6, round_row, backfill_serial),
 };
 static const struct member_field step_fields[] = {
-    INT(1, step_row, scheduled_ms),    INT(2, step_row, origin),       INT(3, step_row, source),
-    INT(4, step_row, flags),           INT(5, step_row, open),         INT(6, step_row, is_waiting),
-    INT(7, step_row, cursor),          INT(8, step_row, results),      INT(9, step_row, followed),
-    INT(10, step_row, end.status),     INT(11, step_row, end.reason),  INT(12, step_row, end.is_planned),
-    INT(13, step_row, end.culprit),    INT(14, step_row, end.cause),   INT(15, step_row, run_ms),
-    INT(16, step_row, attempts),       ID(17, step_row, execution),    STRING(18, step_row, error),
+    INT(1, step_row, scheduled_ms), INT(2, step_row, origin),      INT(3, step_row, source),
+    INT(4, step_row, flags),        INT(5, step_row, open),        INT(6, step_row, is_waiting),
+    INT(7, step_row, cursor),       INT(8, step_row, results),     INT(9, step_row, followed),
+    INT(10, step_row, end.status),  INT(11, step_row, end.reason), INT(12, step_row, end.is_planned),
+    INT(13, step_row, end.culprit), INT(14, step_row, end.cause),  INT(15, step_row, run_ms),
+    INT(16, step_row, attempts),    ID(17, step_row, execution),   STRING(18, step_row, error),
     STRING(19, step_row, nodes),
 };
 static const struct member_field health_fields[] = {
@@ -49,10 +49,18 @@ static const struct member_field health_fields[] = {
     STRING(26, health_row, held.why),
 };
 static const struct member_field alert_fields[] = {
-    INT(1, alert_row, delivered.troubles), INT(2, alert_row, delivered.event), STRING(3, alert_row, key),
-    STRING(4, alert_row, job_name),        ID(5, alert_row, message),          INT(6, alert_row, sending.troubles),
-    INT(7, alert_row, sending.event),      INT(8, alert_row, given_up.event),  INT(9, alert_row, given_up.stamp_ms),
-    INT(10, alert_row, given_up.index),    INT(11, alert_row, given_up.version), INT(12, alert_row, given_up.is_alone),
+    INT(1, alert_row, delivered.troubles),
+    INT(2, alert_row, delivered.event),
+    STRING(3, alert_row, key),
+    STRING(4, alert_row, job_name),
+    ID(5, alert_row, message),
+    INT(6, alert_row, sending.troubles),
+    INT(7, alert_row, sending.event),
+    INT(8, alert_row, given_up.event),
+    INT(9, alert_row, given_up.stamp_ms),
+    INT(10, alert_row, given_up.index),
+    INT(11, alert_row, given_up.version),
+    INT(12, alert_row, given_up.is_alone),
 };
 
 static bool is_below(int64_t value, int64_t count)
@@ -138,10 +146,14 @@ enum step_verdict step_verdict(enum link_on on, const struct step_end *parent)
 
 const char *step_end_words(const struct step_end *end)
 {
-    static const char *const ends[RUN_STATUS_COUNT] = {
-        [RUN_PENDING] = "did not run in this round", [RUN_RUNNING] = "is running", [RUN_SUCCESS] = "succeeded",
-        [RUN_FAILED] = "failed", [RUN_TIMEOUT] = "timed out", [RUN_CANCELLED] = "was cancelled",
-        [RUN_LOST] = "was lost", [RUN_SKIPPED] = "was skipped"};
+    static const char *const ends[RUN_STATUS_COUNT] = {[RUN_PENDING] = "did not run in this round",
+                                                       [RUN_RUNNING] = "is running",
+                                                       [RUN_SUCCESS] = "succeeded",
+                                                       [RUN_FAILED] = "failed",
+                                                       [RUN_TIMEOUT] = "timed out",
+                                                       [RUN_CANCELLED] = "was cancelled",
+                                                       [RUN_LOST] = "was lost",
+                                                       [RUN_SKIPPED] = "was skipped"};
     if (end->status == RUN_SKIPPED && end->reason == REASON_DISABLED)
         return "was disabled";
     if (end->status == RUN_SKIPPED && end->reason == REASON_PAUSED)

@@ -38,7 +38,7 @@ static const struct member_field extra_fields[] = {
     INT(4, run_extras, is_warned),  BYTES(5, run_extras, parents),        BYTES(6, run_extras, context),
     BYTES(7, run_extras, reported), INT(8, run_extras, reported_bytes),   INT(9, run_extras, siblings),
     BYTES(10, run_extras, link),    BYTES(11, run_extras, reported_tail), INT(12, run_extras, ping_rid),
-    ID(15, run_extras, round), INT(16, run_extras, round_flags), BYTES(17, run_extras, alerts),
+    ID(15, run_extras, round),      INT(16, run_extras, round_flags),     BYTES(17, run_extras, alerts),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),
@@ -56,7 +56,11 @@ static const struct member_field tally_fields[] = {
     INT(13, job_tally, ended_rids[1]),
     INT(14, job_tally, ended_rids[2]),
     INT(15, job_tally, ended_rids[3]),
-    INT(20, job_tally, has_waited), INT(21, job_tally, blocked_round), INT(22, job_tally, blocked_ms), INT(23, job_tally, newest_round_ms), ID(24, job_tally, broken_round),
+    INT(20, job_tally, has_waited),
+    INT(21, job_tally, blocked_round),
+    INT(22, job_tally, blocked_ms),
+    INT(23, job_tally, newest_round_ms),
+    ID(24, job_tally, broken_round),
 };
 static const struct member_field resource_fields[] = {
     INT(1, resource_row, version),      INT(2, resource_row, created_ms), INT(3, resource_row, updated_ms),
@@ -67,16 +71,25 @@ static const struct member_field link_fields[] = {
     INT(1, link_row, on),
     INT(2, link_row, round),
     BYTES(3, link_row, execution),
-    INT(4, link_row, end.status), INT(5, link_row, end.reason), INT(6, link_row, end.is_planned), INT(7, link_row, end.culprit),
-    INT(8, link_row, end.cause), ID(9, link_row, of_round), INT(10, link_row, scheduled_ms), INT(11, link_row, source),
-    INT(12, link_row, times.next_ms), INT(13, link_row, times.period_ms),
+    INT(4, link_row, end.status),
+    INT(5, link_row, end.reason),
+    INT(6, link_row, end.is_planned),
+    INT(7, link_row, end.culprit),
+    INT(8, link_row, end.cause),
+    ID(9, link_row, of_round),
+    INT(10, link_row, scheduled_ms),
+    INT(11, link_row, source),
+    INT(12, link_row, times.next_ms),
+    INT(13, link_row, times.period_ms),
 };
 static const struct member_field event_fields[] = {
     INT(1, event_row, kind),        INT(2, event_row, serial),     INT(3, event_row, at_ms),
     INT(4, event_row, status),      INT(5, event_row, reason),     INT(6, event_row, scheduled_ms),
     INT(7, event_row, attempts),    INT(8, event_row, count),      INT(9, event_row, cursor),
     TEXTS(10, event_row, job_name), TEXTS(11, event_row, error),   BYTES(12, event_row, executions),
-    TEXTS(13, event_row, told),     INT(14, event_row, is_repeat), ID(15, event_row, round), INT(16, event_row, source), ID(17, event_row, job), INT(18, event_row, notifier), TEXTS(19, event_row, nodes),
+    TEXTS(13, event_row, told),     INT(14, event_row, is_repeat), ID(15, event_row, round),
+    INT(16, event_row, source),     ID(17, event_row, job),        INT(18, event_row, notifier),
+    TEXTS(19, event_row, nodes),
 };
 static const struct member_field backfill_fields[] = {
     BYTES(1, backfill_row, job),          INT(2, backfill_row, from_ms),      INT(3, backfill_row, to_ms),
@@ -181,7 +194,7 @@ void put_fields_row(struct buffer *out, const void *from, const struct member_fi
 }
 
 enum status take_fields_row(struct bytes row, const char *what, void *ret, const struct member_field *table,
-                                   size_t count, struct error *err)
+                            size_t count, struct error *err)
 {
     struct reader r = reader_of(row.data, row.size), fields;
     enum status status = row_open_tagged(&r, what, &fields, err);

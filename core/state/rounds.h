@@ -20,10 +20,10 @@ struct round_key round_key_waiting(uint64_t serial, const struct id *round);
 
 /* Of a run and of its step. Steps inherit ROUND_* from their parents. */
 enum {
-    ROUND_IS_OLD = 1,     /* a backfill, or a replay of an older time */
-    ROUND_WAITS = 2,      /* its runs wait for others of their job, and are never skipped as an overlap */
-    ROUND_IS_REPAIR = 4,  /* the step had a result in this round before */
-    ROUND_IS_MANUAL = 8,  /* a person began it */
+    ROUND_IS_OLD = 1,    /* a backfill, or a replay of an older time */
+    ROUND_WAITS = 2,     /* its runs wait for others of their job, and are never skipped as an overlap */
+    ROUND_IS_REPAIR = 4, /* the step had a result in this round before */
+    ROUND_IS_MANUAL = 8, /* a person began it */
     ROUND_INHERITED = 15,
     STEP_HAS_ROW = 16,
     STEP_IS_OLD_VERSION = 32, /* a replay of a version that differs from the job's present one */

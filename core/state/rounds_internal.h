@@ -41,7 +41,8 @@ must_use enum status rounds_restore(struct apply *a);
 /* --- apply_rounds.c: runs in rounds --- */
 
 /* `count` runs of one due time or trigger are about to be created: sets the round in the first one's extras, which the
- * others copy. Call it for any trigger but DEPENDENCY. `replayed`: the round of the run that a replay repeats; or NULL. */
+ * others copy. Call it for any trigger but DEPENDENCY. `replayed`: the round of the run that a replay repeats; or NULL.
+ */
 must_use enum status round_begin(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
                                  struct open_run *first, uint32_t count, const struct id *replayed);
 /* The same for the runs of a command that has several due times under `placement: all`. Call it for each run, with the
@@ -88,7 +89,8 @@ must_use enum status step_skip(struct apply *a, struct step *step, enum step_ver
 
 /* --- apply_collect.c: joins across rounds --- */
 
-must_use enum status collect_end(struct apply *a, const struct arrival *arrival, uint64_t serial, uint32_t parent_count);
+must_use enum status collect_end(struct apply *a, const struct arrival *arrival, uint64_t serial,
+                                 uint32_t parent_count);
 
 /* --- apply_reach.c --- */
 
@@ -131,8 +133,8 @@ struct event_row health_event(const struct apply *a, uint64_t serial, const stru
 /* --- apply_alerts.c --- */
 
 must_use enum status save_alert(struct apply *a, uint64_t notifier, uint64_t serial, const struct alert_row *alert);
-/* The message that this entry creates has the event. `ret_key`: for the receiver; *ret_is_first: no earlier event of the
- * message is about the job. */
+/* The message that this entry creates has the event. `ret_key`: for the receiver; *ret_is_first: no earlier event of
+ * the message is about the job. */
 must_use enum status alert_send(struct apply *a, uint64_t notifier, const struct event_row *event,
                                 char ret_key[JOB_NAME_TEXT_SIZE], bool *ret_is_first);
 must_use enum status alerts_end_message(struct apply *a, const struct open_run *message, const struct run_end *end);

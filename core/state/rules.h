@@ -40,8 +40,8 @@ struct job_rules {
     struct bytes tells_of; /* tags that a job must have, "key=value"; empty: of every job */
 };
 bool job_rules_are_used(const struct job_rules *rules);
-/* `tells`, completed for level 3: `recovered` brings `deleted`. A notifier of level 2, which lacks the bit of `deleted`,
- * gets `held` if it has all events of that level. */
+/* `tells`, completed for level 3: `recovered` brings `deleted`. A notifier of level 2, which lacks the bit of
+ * `deleted`, gets `held` if it has all events of that level. */
 int64_t notifier_events(const struct job_rules *rules);
 
 /* Why a job is disabled. */
@@ -191,8 +191,8 @@ must_use enum status link_row_decode(struct bytes row, struct link_row *ret, str
     X(SILENT, "silent")                                                                                                \
     X(DEPENDENTS, "dependents") /* a parent ended: its dependents are to be looked at */                               \
     X(LAST, "last")             /* a job has had its last run, and is to be deleted */                                 \
-    X(START, "start")           /* all that a job depends on has ended as asked: it is to run */ \
-    X(HELD, "held") \
+    X(START, "start")           /* all that a job depends on has ended as asked: it is to run */                       \
+    X(HELD, "held")                                                                                                    \
     X(DELETED, "deleted") /* closes the alert of a job that is gone */
 #define X(symbol, text) EVENT_##symbol,
 enum job_event { EVENT_TABLE(X) EVENT_COUNT };

@@ -155,10 +155,12 @@ must_use enum status state_get_resource(struct state_view *view, enum resource_k
                                         struct resource_row *ret, struct error *err);
 
 /* Feature level 3. Zeros where the job has no such row. */
-must_use enum status state_get_health(struct state_view *view, uint64_t serial, struct health_row *ret, struct error *err);
-must_use enum status state_get_tally(struct state_view *view, uint64_t serial, struct job_tally *ret, struct error *err);
-must_use enum status state_get_step(struct state_view *view, const struct id *round, uint64_t serial, struct step_row *ret,
-                                    struct error *err); /* NOT_FOUND */
+must_use enum status state_get_health(struct state_view *view, uint64_t serial, struct health_row *ret,
+                                      struct error *err);
+must_use enum status state_get_tally(struct state_view *view, uint64_t serial, struct job_tally *ret,
+                                     struct error *err);
+must_use enum status state_get_step(struct state_view *view, const struct id *round, uint64_t serial,
+                                    struct step_row *ret, struct error *err); /* NOT_FOUND */
 
 /* Crashes of the job's runs, or of the plugin. NOT_FOUND: none. */
 must_use enum status state_get_strikes(struct state_view *view, const struct strike_key *key, struct strike_row *ret,

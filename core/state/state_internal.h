@@ -69,7 +69,7 @@ struct state {
     struct buffer spec_row;      /* the newest loaded job_spec borrows from it */
     struct buffer event_row;     /* the newest loaded event_row or backfill_row borrows from it */
     struct buffer context;       /* of a run that events start */
-    struct buffer alerted; /* of such a run: run_extras.alerts */
+    struct buffer alerted;       /* of such a run: run_extras.alerts */
     struct buffer peeked_row;    /* the newest peeked job_spec borrows from it */
     struct buffer open_row;      /* the newest loaded open_run borrows from it */
     struct job_open_run *open_runs;

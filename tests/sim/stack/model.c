@@ -312,6 +312,8 @@ static void change_one(struct sim *sim, struct node *node, const struct state_ch
     case CHANGE_EVENT:
     case CHANGE_BACKFILL:
     case CHANGE_PLUGIN:
+    case CHANGE_HEALTH:
+    case CHANGE_ALERT:
         break;
     case CHANGE_CLOCK:
         sim->model->clock_behind_ms = change->clock_behind_ms;

@@ -50,7 +50,7 @@ struct run_message notification(int failed, int recovered, const char *error)
     json_object_end(&w);
     attempt.context = context.data;
     attempt.context_size = context.size;
-    if (run_message_init(&message, &attempt, &err) != STATUS_OK)
+    if (run_message_init(&message, &attempt, (struct bytes){"", 0}, &err) != STATUS_OK)
         fail_msg("%s", err.message);
     buffer_deinit(&context);
     return message;

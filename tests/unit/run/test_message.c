@@ -36,7 +36,7 @@ static struct run_message make(const char *context)
     struct run_message message;
     struct error err;
     attempt = of_notifier(context);
-    if (run_message_init(&message, &attempt, &err) != STATUS_OK)
+    if (run_message_init(&message, &attempt, (struct bytes){"", 0}, &err) != STATUS_OK)
         fail_msg("%s", err.message);
     return message;
 }
@@ -124,7 +124,7 @@ static void test_other_runs(void **state)
     struct run_message message;
     struct error err;
     (void)state;
-    assert_int_equal(run_message_init(&message, &attempt, &err), STATUS_OK);
+    assert_int_equal(run_message_init(&message, &attempt, (struct bytes){"", 0}, &err), STATUS_OK);
     assert_int_equal(message.count, 0);
     run_message_deinit(&message);
 }
@@ -137,7 +137,7 @@ static void test_invalid(void **state)
         struct attempt attempt = of_notifier(contexts[i]);
         struct run_message message;
         struct error err;
-        assert_int_not_equal(run_message_init(&message, &attempt, &err), STATUS_OK);
+        assert_int_not_equal(run_message_init(&message, &attempt, (struct bytes){"", 0}, &err), STATUS_OK);
         assert_non_null(strstr(err.message, "the message of this run"));
     }
 }
