@@ -1,0 +1,87 @@
+"""The commands of the jobs. They write what they do into a journal, and files tell them to fail or to wait.
+
+A command knows its job by a key, which stays when the job is renamed."""
+import fcntl
+import math
+from dataclasses import dataclass
+
+from harness import instant
+
+SCRIPT = """
+say() { echo "$1 $key $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $CHRONOS_SCHEDULED_TIME $CHRONOS_NODE_ID" >>journal; }
+result=success fault=
+[ ! -e "fault-$key" ] || read -r fault <"fault-$key"
+case $fault in always | "attempt-$CHRONOS_ATTEMPT" | "$CHRONOS_NODE_ID") result=failed ;; esac
+say start
+[ ! -e "gate-$key" ] || { say held; flock -s 9; } 9<"gate-$key"
+say $result
+echo "$key says $result"
+[ $result = success ]
+"""
+
+
+@dataclass
+class Attempt:
+    """`start` and `end` are line numbers of the journal, so they give the order without a clock."""
+    key: str
+    execution: str
+    time: float
+    node: str
+    start: int
+    end: float = math.inf
+    result: str = None  # success or failed; None while it runs, and if it was killed
+    was_held: bool = False
+
+
+class Commands:
+    def __init__(self, folder):
+        self.folder = folder
+        self.gates = {}
+        self.faults = {}
+        (folder / "script").write_text(SCRIPT)
+        (folder / "journal").touch()
+        (folder / "journal").chmod(0o666)
+
+    def command(self, key):
+        return f"cd {self.folder}; key={key}; . ./script"
+
+    def set_fault(self, key, fault="always"):
+        """`fault` is always, attempt-N, the name of a node, or None. It holds for attempts that start from now on."""
+        self.faults[key] = fault
+        (self.folder / f"fault-{key}").write_text(f"{fault or ''}\n")
+
+    def hold(self, key):
+        """Attempts of the job wait after their start, until release()."""
+        self.gates[key] = open(self.folder / f"gate-{key}", "w")
+        fcntl.flock(self.gates[key], fcntl.LOCK_EX)
+
+    def let_new_ones_pass(self, key):
+        (self.folder / f"gate-{key}").unlink()
+
+    def release(self, key=None):
+        for one in [key] if key else list(self.gates):
+            self.gates.pop(one).close()
+
+    def record(self, key, run, result):
+        """Notes work that the test has done in place of a command."""
+        with open(self.folder / "journal", "a") as journal:
+            journal.write("".join(f"{word} {key} {run['id']} 1 {run['scheduled_time']} elsewhere\n" for word in ("start", result)))
+
+    def attempts(self, key=None):
+        """In the order of their starts."""
+        found, newest = [], {}
+        for number, line in enumerate((self.folder / "journal").read_text().split("\n")[:-1]):
+            word, job, execution, attempt, time, node = line.split()
+            if word == "start":
+                found.append(Attempt(job, execution, instant(time), node, number))
+                newest[execution, attempt] = found[-1]
+            elif word == "held":
+                newest[execution, attempt].was_held = True
+            else:
+                newest[execution, attempt].end, newest[execution, attempt].result = number, word
+        return [attempt for attempt in found if key in (None, attempt.key)]
+
+    def waiting(self):
+        """The executions whose newest attempt waits at a gate."""
+        newest = {attempt.execution: attempt for attempt in self.attempts()}
+        return {a.execution for a in newest.values() if a.was_held and not a.result and a.key in self.gates}

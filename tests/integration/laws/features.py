@@ -1,0 +1,146 @@
+"""The fields that jobs get at random, and law 8: each field takes effect in each combination, or the job is refused or warned of.
+
+To add a field, add a function with @feature here. It yields a text for each sign that the field had no effect in this step."""
+import itertools
+from dataclasses import dataclass
+from typing import Callable
+
+from harness import rfc3339
+
+from laws.clock import HOUR_S, MONDAY
+from laws.results import FAILED, counts_for_health, result_of, rounds_of
+from laws.world import ONCE, SCHEDULES
+
+AUTOMATIC = ("schedule", "catchup", "dependency")
+
+
+@dataclass
+class Feature:
+    chance: float
+    draw: Callable  # (random numbers, the keys of the jobs that may be parents) -> value
+    check: Callable
+
+
+FEATURES = {}
+
+
+def feature(name, chance, *values, draw=None):
+    def register(check):
+        FEATURES[name] = Feature(chance, draw or (lambda random, _: random.choice(values)), check)
+        return check
+    return register
+
+
+def draw_fields(random, keys):
+    fields = {name: one.draw(random, keys) for name, one in FEATURES.items() if random.random() < one.chance}
+    if fields.get("depends_on") and random.random() < 0.9:
+        fields.pop("schedule", None)
+    return {name: value for name, value in fields.items() if value}
+
+
+def check_fields(world):
+    for job in world.unedited():
+        for name, value in job.fields.items():
+            if name not in job.warnings:
+                yield from (f"{name} of {job.name} has no effect: {text}" for text in FEATURES[name].check(world, job, value))
+
+
+def fresh_attempts(world, job, triggers=None):
+    runs = {run["id"] for run in world.fresh(job.key) if triggers is None or run["trigger"] in triggers}
+    return [attempt for attempt in world.commands.attempts(job.key) if attempt.execution in runs]
+
+
+def overlaps(attempts):
+    ended = [attempt for attempt in attempts if attempt.result]
+    return [(a, b) for a, b in itertools.combinations(ended, 2) if a.start < b.end and b.start < a.end]
+
+
+def draw_parents(random, keys):
+    chosen = random.sample(keys, min(len(keys), random.choice((1, 1, 2, 2, 3))))
+    return {key: random.choice(["success"] * 6 + ["failed", "any"]) for key in sorted(chosen)}
+
+
+@feature("depends_on", 0.7, draw=draw_parents)
+@feature("depends_match", 0.2, "any", "any", "all")
+@feature("notify", 0.5, ["pager"])
+@feature("tags", 0.8, {"team": "ops"})
+@feature("ping", 0.08, {"grace": "9m"})
+def judged_by_other_laws(world, job, value):
+    return ()
+
+
+@feature("schedule", 0.92, *SCHEDULES, "0 * * * *", "0 * * * *", ONCE)
+@feature("missed_run_policy", 0.15, "ignore", "execute_all")
+@feature("catchup_window", 0.2, "1m")
+def each_due_time_has_a_run(world, job, _):
+    for tick in (tick for tick in world.ticks if tick.step == world.step):
+        then = tick.jobs[job.key]
+        is_dropped = tick.was_outage and (job.fields.get("missed_run_policy") == "ignore" or "catchup_window" in job.fields)
+        is_due = then.is_active and then.is_scheduled_at(tick.time) and not then.left_out_by(tick.time) and not is_dropped
+        has_run = any(run["key"] == job.key and run["time"] == tick.time and run["trigger"] in ("schedule", "catchup") for run in world.runs.values())
+        if is_due != has_run:
+            yield f"it has {'a' if has_run else 'no'} run for {rfc3339(tick.time)}"
+
+
+@feature("placement", 0.2, "all")
+def each_node_runs_it(world, job, _):
+    for time, attempts in itertools.groupby(sorted(fresh_attempts(world, job, AUTOMATIC + ("manual",)), key=lambda a: a.time), lambda a: a.time):
+        nodes = {attempt.node for attempt in attempts}
+        if len(nodes) < len(world.cluster.nodes) and not world.is_disturbed and not any(t.was_outage and t.step == world.step for t in world.ticks):
+            yield f"only {sorted(nodes)} ran it for {rfc3339(time)}"
+
+
+@feature("concurrency", 0.5, "forbid", "allow", "replace", "queue", "queue_all")
+def runs_keep_apart(world, job, policy):
+    for a, b in overlaps(fresh_attempts(world, job)):
+        if policy != "allow" and (a.node == b.node or job.fields.get("placement") != "all"):
+            yield f"{a.execution} and {b.execution} ran at the same time"
+    for run in world.fresh(job.key):
+        if run["reason"] == "overlap" and policy in ("allow", "replace", "queue_all"):
+            yield f"{run['id']} was skipped as overlap"
+
+
+@feature("retry_policy", 0.25, {"max_attempts": 2, "initial_interval": "100ms"})
+def failures_are_retried(world, job, policy):
+    attempts = fresh_attempts(world, job)
+    for run in world.fresh(job.key):
+        count = sum(attempt.execution == run["id"] and attempt.result == "failed" for attempt in attempts)
+        if run["status"] == "failed" and run["trigger"] != "replay" and count != policy["max_attempts"] and not world.is_disturbed:
+            yield f"{run['id']} failed after {count} attempts"
+
+
+@feature("locks", 0.3, ["database"])
+def holders_keep_apart(world, job, locks):
+    sharing = [other for other in world.unedited() if set(locks) & set(other.fields.get("locks", ()))]
+    for a, b in overlaps([attempt for other in sharing for attempt in fresh_attempts(world, other, AUTOMATIC + ("manual", "backfill"))]):
+        yield f"{a.execution} of {a.key} and {b.execution} of {b.key} ran at the same time"
+
+
+@feature("exclude", 0.12, ["always"], ["half-past"], ["half-past"])
+@feature("only", 0.06, ["always"], ["half-past"])
+@feature("start_at", 0.05, rfc3339(MONDAY + 2 * HOUR_S))
+@feature("end_at", 0.05, rfc3339(MONDAY + 2 * HOUR_S))
+def times_are_left_out(world, job, _):
+    for attempt in fresh_attempts(world, job, AUTOMATIC):
+        if fields := [name for name in job.left_out_by(attempt.time) if name not in job.warnings]:
+            yield f"it ran for {rfc3339(attempt.time)} in spite of {fields}"
+
+
+@feature("max_runs", 0.08, 1, 2)
+def runs_are_limited(world, job, limit):
+    runs = [run for run in world.history(job.key) if run["step"] > job.changed_step and run["attempts"]]
+    times = {run["time"] for run in runs if run["trigger"] in ("schedule", "catchup") or (run["trigger"] == "dependency" and "schedule" not in job.fields)}
+    if len(times) > limit:
+        yield f"it ran for {len(times)} times"
+
+
+@feature("disable_on_failure", 0.15, 1, 2)
+def failures_disable(world, job, limit):
+    history = world.history(job.key)
+    if job.shown.get("disabled_reason") == "failures" and world.before[job.key].shown["enabled"]:
+        if len({(run["time"], run["step"]) for run in history if run["status"] in FAILED}) < limit:
+            yield "it was disabled after fewer failed rounds"
+    since = [run for run in history if run["step"] > job.changed_step]
+    results = [result_of(runs) for runs in rounds_of(since)][-limit:]
+    if results == ["failed"] * limit and job.shown["enabled"] and all(counts_for_health(world, run) and run["trigger"] != "replay" for run in since):
+        yield f"it is enabled after {limit} failed rounds"

@@ -1,0 +1,359 @@
+"""What users and machines do to the cluster. A step is a dict: "do" names the operation, and the rest are its arguments.
+
+To add an operation, add a function with @operation here. Shrinking takes steps away, so a step can find that it has nothing to do."""
+import copy
+from dataclasses import dataclass
+from typing import Callable
+
+from harness import ENDED, rfc3339, wait_for
+
+from laws.alerts import NOTIFIERS
+from laws.clock import HOUR_S, MINUTE_S
+from laws.features import FEATURES, draw_fields
+from laws.files import attempt, export
+from laws.pictures import picture
+from laws.stage import MISFIRE_S, Refused
+from laws.world import DUE_MINUTES, Job, Violation
+
+KEYS = "abcdef"  # a job depends only on jobs with earlier keys
+
+
+class NothingToDo(Exception):
+    pass
+
+
+@dataclass
+class Operation:
+    apply: Callable
+    draw: Callable  # (random numbers, keys of the jobs) -> arguments
+    weight: float
+    weight_meanwhile: float  # while a run is going
+
+
+OPERATIONS = {}
+
+
+def operation(weight, meanwhile=0, draw=lambda random, keys: {}):
+    def register(apply):
+        OPERATIONS[apply.__name__] = Operation(apply, draw, weight, meanwhile)
+        return apply
+    return register
+
+
+def draw_step(random, keys, is_meanwhile=False):
+    (name,) = random.choices(list(OPERATIONS), [one.weight_meanwhile if is_meanwhile else one.weight for one in OPERATIONS.values()])
+    return {"do": name, **OPERATIONS[name].draw(random, keys)}
+
+
+def perform(world, step):
+    """Returns whether the step did something. In place of a job that does not exist, it takes the one with the nearest key."""
+    arguments = {name: copy.deepcopy(value) for name, value in step.items() if name != "do"}
+    if "job" in arguments and not world.jobs:
+        return False
+    if "job" in arguments:
+        arguments["job"] = world.jobs[min(sorted(world.jobs), key=lambda key: abs(ord(key) - ord(step["job"])))]
+    try:
+        OPERATIONS[step["do"]].apply(world, **arguments)
+    except NothingToDo:
+        return False
+    return True
+
+
+def a_job(**choices):
+    return lambda random, keys: {"job": random.choice(keys), **{name: random.choice(values) for name, values in choices.items()}}
+
+
+def one_of(**choices):
+    return lambda random, keys: {name: random.choice(values) for name, values in choices.items()}
+
+
+def unless_refused(statuses, world, *request):
+    try:
+        return world.api(*request)
+    except Refused as refused:
+        if refused.answer.status not in statuses:
+            raise
+        raise NothingToDo from refused
+
+
+def must(law, problems):
+    for text in problems:
+        raise Violation(law, text)
+
+
+# --- jobs ---
+
+def draw_job(random, key):
+    return {"key": key, "fields": draw_fields(random, list(KEYS[:KEYS.index(key)]))}
+
+
+@operation(1, draw=lambda random, keys: draw_job(random, random.choice(KEYS)))
+def create(world, key, fields):
+    """Leaves out the fields that the server refuses, as a user would."""
+    if key in world.jobs:
+        raise NothingToDo
+    job = Job(key, key, fields, changed_step=world.step)
+    while not job.id:
+        try:
+            job.shown = world.api("POST", "/jobs", world.document(job))
+            job.id, job.warnings = job.shown["id"], str(job.shown.get("warnings"))
+        except Refused as refused:
+            named = {error["field"].split("/")[1] for error in refused.answer.json.get("errors", ()) if error["field"]}
+            if not named & job.fields.keys():
+                raise
+            job.fields = {name: value for name, value in job.fields.items() if name not in named}
+    world.jobs[key] = job
+
+
+def draw_edit(random, keys):
+    key, name = random.choice(keys), random.choice([*FEATURES, "depends_on", "depends_on", "schedule"])
+    return {"job": key, "name": name, "value": FEATURES[name].draw(random, list(KEYS[:KEYS.index(key)])) if random.random() < 0.7 else None}
+
+
+def change(world, job, name, fields):
+    """Notes a change that the server will accept; the caller sends it."""
+    changed = Job(job.key, name, fields, is_disabled=job.is_disabled)
+    if ("ping" in fields) != ("ping" in job.fields) and world.is_disturbed:
+        raise NothingToDo  # the test can't tell who does the work of the open run
+    answer = unless_refused((422,), world, "PUT", f"/jobs/{job.id}?dry_run=true", world.document(changed))
+    if (name, changed.fields) == (job.name, job.fields):
+        raise NothingToDo
+    job.earlier.append((job.shown["version"], job.name, job.fields))
+    job.name, job.fields, job.warnings, job.changed_step = name, changed.fields, str(answer.get("warnings")), world.step
+
+
+@operation(3, 3, draw_edit)
+def edit(world, job, name, value):
+    change(world, job, job.name, {**job.fields, name: value})
+    world.api("PUT", f"/jobs/{job.id}", world.document(job))
+
+
+@operation(2, 1, draw_edit)
+def apply(world, job, name, value):
+    change(world, job, job.name, {**job.fields, name: value})
+    must(6, attempt(world, "job", "apply", "-f", world.write_file()))
+
+
+@operation(1.5, 1, a_job())
+def rollback(world, job):
+    if not job.earlier:
+        raise NothingToDo
+    version, name, fields = job.earlier[-1]
+    unless_refused((409, 422), world, "POST", f"/jobs/{job.id}/rollback/{version}?dry_run=true")
+    change(world, job, name, fields)
+    world.api("POST", f"/jobs/{job.id}/rollback/{version}")
+
+
+@operation(3, 2, a_job())
+def rename(world, job):
+    before = picture(world)
+    job.name = f"{job.key}-{world.step}"
+    world.api("PATCH", f"/jobs/{job.id}", {"name": job.name})
+    world.settle()
+    if not world.is_disturbed:  # a run that is going can become slow at any moment
+        world.memory["rename"] = job.key, before, picture(world)
+
+
+@operation(1.5, 3, a_job())
+def disable(world, job):
+    world.api("POST", f"/jobs/{job.id}/disable")
+    job.is_disabled = True
+
+
+@operation(1.5)
+def enable(world):
+    """All jobs that a person has disabled, or their failures."""
+    for job in world.jobs.values():
+        if job.is_disabled or job.shown.get("disabled_reason") == "failures":
+            job.is_disabled, job.changed_step = False, world.step
+            world.api("POST", f"/jobs/{job.id}/enable")
+
+
+@operation(1.5, 2, a_job())
+def pause(world, job):
+    if job.is_paused:
+        raise NothingToDo
+    world.pauses[job.id], job.is_paused = world.api("POST", "/pauses", {"jobs": [job.name]})["id"], True
+
+
+@operation(1.5)
+def resume(world):
+    for job in world.jobs.values():
+        if job.is_paused:
+            job.is_paused = False
+            world.api("DELETE", f"/pauses/{world.pauses.pop(job.id)}")
+
+
+@operation(1.5, 2, a_job())
+def delete(world, job):
+    if any(job.key in other.parents for other in world.jobs.values()):
+        raise NothingToDo
+    world.api("DELETE", f"/jobs/{job.id}?cancel=true")
+    del world.jobs[job.key]
+
+
+@operation(0.7)
+def export_and_import(world):
+    """Deletes all jobs in between."""
+    path = world.folder / "backup.yaml"
+    must(7, export(world, path))
+    for key in sorted(world.jobs, reverse=True):
+        world.api("DELETE", f"/jobs/{world.jobs[key].id}")
+    must(7, attempt(world, "job", "import", "-f", path))
+    for job in world.jobs.values():
+        job.id, job.is_paused, job.earlier, job.changed_step = world.get(f"/jobs/{job.name}")["id"], False, [], world.step
+
+
+# --- runs ---
+
+@operation(6, draw=a_job(fault=("always", "always", "always", "attempt-1", "chronos-2")))
+def fail(world, job, fault):
+    """The command fails from now on. Time passes until the job has a run, at most an hour."""
+    world.commands.set_fault(job.key, fault)
+    for _ in DUE_MINUTES:
+        tick(world)
+        if world.fresh(job.key):
+            break
+
+
+@operation(5, draw=one_of(then=(None, {"do": "hour"}, {"do": "tick"})))
+def mend(world, then=None):
+    for key in list(world.commands.faults):
+        world.commands.set_fault(key, None)
+    if then:
+        perform(world, then)
+
+
+@operation(5, 2)
+def tick(world):
+    """The clock goes to the next time at which jobs can be due."""
+    time = world.next_due_time()
+    world.note_tick(time)
+    world.clock.move_to(time)
+    world.settle()
+
+
+@operation(2)
+def hour(world):
+    for _ in DUE_MINUTES:
+        tick(world)
+
+
+@operation(0.3)
+def calm(world):
+    """Ends each disturbance, and lets two hours pass."""
+    for undo in ("mend", "enable", "resume", "receivers_work"):
+        perform(world, {"do": undo})
+    world.settle()
+    while world.next_due_time() % HOUR_S:
+        tick(world)
+    hour(world)
+    hour(world)
+    world.calm_hour = world.ticks[-len(DUE_MINUTES):]
+
+
+@operation(5, 3, a_job())
+def trigger(world, job):
+    if "ping" in job.fields:
+        raise NothingToDo
+    world.api("POST", f"/jobs/{job.id}/trigger")
+
+
+@operation(0, 4)
+def cancel(world):
+    """The runs that wait at a gate."""
+    for execution in world.commands.waiting():
+        if world.get(f"/executions/{execution}")["status"] not in ENDED:
+            world.api("POST", f"/executions/{execution}/cancel")
+
+
+@operation(3, 1, a_job(back=(1, 1, 1, 2, 3)))
+def replay(world, job, back):
+    runs = sorted((run for run in world.history(job.key) if run["attempts"]), key=lambda run: run["time"])
+    if len(runs) < back or "ping" in job.fields:
+        raise NothingToDo
+    repetition = unless_refused((409, 422), world, "POST", f"/executions/{runs[-back]['id']}/replay")
+    world.replays[repetition["id"]] = runs[-back], copy.deepcopy(job)
+
+
+@operation(2.5, 1, a_job(hours_ago=(0, 24)))
+def backfill(world, job, hours_ago):
+    end = world.clock.now() - hours_ago * HOUR_S - 1
+    unless_refused((409, 422), world, "POST", f"/jobs/{job.id}/backfill", {"from": rfc3339(end - 2 * HOUR_S), "to": rfc3339(end)})
+
+
+def draw_meanwhile(random, keys):
+    key = random.choice(keys)
+    then = draw_step(random, random.choice((keys, [key])), is_meanwhile=True)
+    return {"job": key, "start": random.choice(({"do": "tick"}, {"do": "trigger", "job": keys[0]}, {"do": "trigger", "job": key})), "then": then}
+
+
+@operation(9, draw=draw_meanwhile)
+def meanwhile(world, job, start, then):
+    """Does `then` while the runs of the job that `start` has caused are going."""
+    world.disturbed_steps.add(world.step)
+    world.commands.hold(job.key)
+    for step in (start, then):
+        perform(world, step)
+        world.settle()
+    world.commands.release()
+
+
+# --- notifiers ---
+
+@operation(1, draw=one_of(name=list(NOTIFIERS)))
+def add_notifier(world, name):
+    if name in world.notifiers:
+        raise NothingToDo
+    world.notifiers[name] = world.inbox.notifier(name, **NOTIFIERS[name])
+    world.api("PUT", f"/notifiers/{name}", world.notifiers[name])
+
+
+@operation(2, draw=one_of(name=list(NOTIFIERS)))
+def receiver_fails(world, name):
+    world.down.add(name)
+
+
+@operation(2)
+def receivers_work(world):
+    if not world.down:
+        raise NothingToDo
+    world.down.clear()
+    wait_for(lambda: not any(world.is_sending(name) for name in world.notifiers), "messages to be sent or given up")
+    if world.next_due_time() - world.clock.now() < 3 * MINUTE_S:
+        tick(world)
+    world.let_retries_come()
+
+
+# --- nodes ---
+
+@operation(1, 1.5, one_of(is_crash=(False, True)))
+def failover(world, is_crash):
+    if is_crash:
+        world.cluster.leader().kill9()
+        world.cluster.settle()
+    else:
+        world.api("POST", "/cluster/transfer-leadership")
+    world.start_all()
+
+
+@operation(0.5, 0.7)
+def restart(world):
+    world.kill_all()
+    world.start_all()
+
+
+@operation(0.8)
+def outage(world):
+    """All nodes are down at a due time."""
+    time = world.next_due_time()
+    world.kill_all()
+    world.note_tick(time, was_outage=True)
+    world.clock.move_to(time + MISFIRE_S + MINUTE_S)
+    world.start_all()
+
+
+@operation(0.5, 0.7)
+def restore(world):
+    """From a snapshot of this moment: no cluster can know what a receiver was told after its snapshot."""
+    world.restore(world.snapshot())

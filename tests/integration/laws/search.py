@@ -1,0 +1,128 @@
+"""Makes sequences of steps from a seed, checks the laws after each step, and shrinks a sequence that fails."""
+import collections
+import json
+import random
+import time
+import traceback
+from dataclasses import dataclass
+
+from harness import DEADLINE_S, wait_for
+
+from laws.alerts import NOTIFIERS, check_alerts
+from laws.explain import check_explain
+from laws.features import check_fields
+from laws.files import check_apply, check_export
+from laws.health import check_health
+from laws.joins import check_joins
+from laws.operations import KEYS, draw_job, draw_step, perform
+from laws.pictures import check_rename
+from laws.world import Violation, World
+
+# In the order of checking: the last two send changes.
+LAWS = {5: check_rename, 4: check_joins, 8: check_fields, 1: check_health, 3: check_explain, 2: check_alerts, 7: check_export, 6: check_apply}
+EVENTUAL = {1, 2}  # metrics and messages follow a moment after the runs
+STEPS = 24
+SHRINKING_PATIENCE_S = 4  # only for guesses: what is reported has failed with the whole deadline
+
+performed = collections.Counter()
+
+
+@dataclass
+class Failure:
+    law: int  # 0: a request or a node failed
+    text: str
+    steps: list  # up to the one that failed
+    state: str
+
+    def __str__(self):
+        steps = ",\n ".join(map(json.dumps, self.steps))
+        return f"{self.text}\n\nafter these steps:\n[{steps}]\n\n{self.state}"
+
+
+def draw_sequence(seed):
+    numbers = random.Random(seed)
+    keys = list(KEYS[:numbers.randint(3, len(KEYS))])
+    steps = [{"do": "add_notifier", "name": name} for name in NOTIFIERS if numbers.random() < 0.85]
+    steps += [{"do": "create", **draw_job(numbers, key)} for key in keys]
+    favourite = numbers.choice(keys)  # faults hide in several steps that concern one job
+    steps += [{"do": "fail", "job": favourite, "fault": "always"}] * (numbers.random() < 0.6)
+    return steps + [draw_step(numbers, keys + [favourite] * len(keys)) for _ in range(STEPS)] + [{"do": "calm"}]
+
+
+def check(world, law):
+    problems = []
+
+    def holds():
+        problems[:] = LAWS[law](world)
+        return not problems or law not in EVENTUAL
+    try:
+        wait_for(holds, f"law {law}", world.patience_s)
+    except AssertionError:
+        if not problems:
+            raise
+    if problems:
+        raise Violation(law, "\n".join(problems))
+
+
+def play(steps, laws, patience_s=DEADLINE_S):
+    """Applies the steps to a new cluster. Returns a Failure or None."""
+    world = World()
+    try:
+        world.start().patience_s = patience_s
+        for count, step in enumerate(steps, 1):
+            try:
+                play_step(world, step, laws)
+            except Exception as error:  # also a missing member of an answer
+                law = getattr(error, "law", 0)
+                ended = "".join(f"\n{node.name} is down:\n{node.log()[-2000:]}" for node in world.cluster.nodes if node not in world.cluster.running())
+                return Failure(law, str(error) if law else traceback.format_exc(), steps[:count], world.describe() + ended)
+        return None
+    finally:
+        world.close()
+
+
+def play_step(world, step, laws):
+    world.begin_step()
+    if perform(world, step):
+        performed[step["do"]] += 1
+        world.settle()
+        for law in LAWS:
+            if law in laws:
+                check(world, law)
+
+
+def without_fields(step, keeps):
+    return {**step, "fields": {name: value for name, value in step["fields"].items() if keeps(name)}} if "fields" in step else step
+
+
+def guesses(best):
+    """Yields simpler sequences, the boldest first. `best()` gives the shortest failure so far."""
+    setup = [step for step in best().steps[:-1] if step["do"] in ("add_notifier", "create")]
+    yield from (setup + [step for step in best().steps[-count:] if step not in setup] for count in (2, 4))
+    yield [without_fields(step, lambda name: name in ("schedule", "depends_on") or name in best().text) for step in best().steps]
+    for size in (8, 4, 2, 1):
+        for end in range(len(best().steps) - 1, size - 1, -size):
+            if end < len(steps := best().steps):
+                yield steps[:end - size] + steps[end:]
+    for index, step in enumerate(best().steps):
+        for name in step.get("fields", ()):
+            yield [without_fields(one, name.__ne__) if at == index else one for at, one in enumerate(best().steps)]
+        for part in filter(None, map(step.get, ("start", "then"))):
+            yield [part if at == index else one for at, one in enumerate(best().steps)]
+
+
+def shrink(failure, laws, budget_s):
+    """The shortest sequence found in this time that breaks the same law."""
+    end, best, tried = time.monotonic() + budget_s, failure, [failure.steps]
+    laws = laws & {failure.law} or laws
+    while time.monotonic() < end:
+        count = len(tried)
+        for steps in guesses(lambda: best):
+            if steps not in tried and time.monotonic() < end:
+                tried.append(steps)
+                if (found := play(steps, laws, SHRINKING_PATIENCE_S)) and found.law == failure.law:
+                    best = found
+        if len(tried) == count:
+            break
+    confirmed = best is not failure and play(best.steps, laws)
+    return confirmed if confirmed and confirmed.law == failure.law else failure

@@ -1,0 +1,220 @@
+"""What the user of the cluster knows: the jobs as written, what was done to them, and the runs seen after each step."""
+import copy
+import json
+from dataclasses import dataclass, field
+
+from harness import ENDED, Node, instant, rfc3339
+
+from laws.clock import HOUR_S, MINUTE_S, MONDAY
+from laws.stage import Stage, await_feature_level
+
+DUE_MINUTES = (0, 10, 30)  # all schedules keep to these minutes of each hour
+SCHEDULES = {"0 * * * *": (0,), "10 * * * *": (10,), "0,30 * * * *": (0, 30)}
+ONCE = f"@at {rfc3339(MONDAY + HOUR_S)}"
+CALENDARS = {"always": range(60), "half-past": range(30, 35)}  # minutes of each hour
+PING_REPETITION_S = 10
+
+
+class Violation(AssertionError):
+    def __init__(self, law, text):
+        super().__init__(f"law {law}: {text}")
+        self.law = law
+
+
+def minute_of(time):
+    return int(time % HOUR_S // MINUTE_S)
+
+
+def key_of(name):
+    """A job with the key a has the names a, a-2, a-3."""
+    return name.partition("-")[0]
+
+
+@dataclass
+class Job:
+    key: str
+    name: str
+    fields: dict  # depends_on has keys
+    id: str = None
+    is_disabled: bool = False  # by a person
+    is_paused: bool = False
+    warnings: str = ""
+    changed_step: int = 0  # of the newest edit or enable
+    earlier: list = field(default_factory=list)  # (version, name, fields) before each edit
+    shown: dict = None  # the server's document when all was last quiet
+
+    @property
+    def parents(self):
+        """Maps keys to the value of `on`."""
+        return self.fields.get("depends_on") or {}
+
+    @property
+    def is_join(self):
+        return len(self.parents) > 1 and self.fields.get("depends_match", "all") == "all"
+
+    @property
+    def is_active(self):
+        return self.shown["enabled"] and not self.is_disabled and not self.is_paused
+
+    def is_scheduled_at(self, time):
+        schedule = self.fields.get("schedule")
+        return time == instant(ONCE[4:]) if schedule == ONCE else time % MINUTE_S == 0 and minute_of(time) in SCHEDULES.get(schedule, ())
+
+    def left_out_by(self, time):
+        """The fields that forbid a run for this time."""
+        def covers(name):
+            return any(minute_of(time) in CALENDARS[calendar] for calendar in self.fields.get(name, ()))
+        forbids = {"exclude": covers, "only": lambda name: not covers(name),
+                   "start_at": lambda name: time < instant(self.fields[name]), "end_at": lambda name: time >= instant(self.fields[name])}
+        return {name for name, test in forbids.items() if name in self.fields and test(name)}
+
+
+@dataclass
+class Tick:
+    """A time at which jobs can be due."""
+    time: float
+    step: int
+    jobs: dict  # as they were then
+    was_outage: bool
+
+
+class World(Stage):
+    def __init__(self):
+        super().__init__()
+        self.jobs, self.before = {}, {}  # by key: now, and when this step began
+        self.notifiers, self.down = {}, set()
+        self.pauses = {}  # id by key
+        self.runs = {}  # by id, of the jobs that exist; each has the further members key, time and step
+        self.replays = {}  # id of a replay: (the run that it repeats, its job then)
+        self.ticks = []
+        self.step = 0
+        self.disturbed_steps = set()  # those that did something while a run was going
+        self.calm_hour = None  # the ticks of the second undisturbed hour, if this step had one
+        self.memory = {}  # for laws that compare with an earlier step
+        self.inbox.refuses = lambda notice: notice.notifier in self.down
+        self.spare = Node(environment=dict(self.environment))  # an empty cluster for imports
+        self.cleanup.callback(self.spare.close)
+
+    def start(self):
+        self.spare.start()
+        super().start()
+        await_feature_level(self.spare)
+        for calendar in self.calendars():
+            self.api("PUT", f"/calendars/{calendar.pop('name')}", calendar)
+        return self
+
+    # --- documents ---
+
+    @staticmethod
+    def calendars():
+        def period(hour, minutes):
+            return {"from": f"{hour:02}:{minutes.start:02}", "to": f"{hour:02}:{minutes.stop:02}"}
+        return [{"name": "always", "days": ["2034-01-01/2035-12-31"]},
+                {"name": "half-past", "weekly": [period(hour, CALENDARS["half-past"]) for hour in range(24)]}]
+
+    def document(self, job):
+        """The job as its user writes it. It drops the parents and notifiers that it can't have."""
+        fields = {**job.fields, "depends_on": {key: on for key, on in job.parents.items() if key in self.jobs and key < job.key},
+                  "notify": [name for name in job.fields.get("notify") or () if name in self.notifiers]}
+        job.fields = fields = {name: value for name, value in fields.items() if value}
+        document = {"name": job.name, **fields}
+        if job.parents:
+            document["depends_on"] = [{"job": self.jobs[key].name, "on": on} for key, on in job.parents.items()]
+        else:
+            document.setdefault("schedule", "@manually")
+        if "ping" not in fields:
+            document["command"] = self.commands.command(job.key)
+        if job.is_disabled:
+            document["enabled"] = False
+        return document
+
+    def write_file(self):
+        """The user's file for `job apply`, with dependent jobs before their parents."""
+        path = self.folder / "jobs.json"
+        path.write_text(json.dumps({"jobs": [self.document(self.jobs[key]) for key in sorted(self.jobs, reverse=True)], "calendars": self.calendars(),
+                                    "notifiers": [{"name": name, **fields} for name, fields in self.notifiers.items()]}, indent=1))
+        return path
+
+    # --- steps ---
+
+    def begin_step(self):
+        self.step += 1
+        self.before, self.calm_hour = copy.deepcopy(self.jobs), None
+        self.node = self.cluster.nodes[self.step % len(self.cluster.nodes)]
+
+    def next_due_time(self):
+        hour = self.clock.now() // HOUR_S * HOUR_S
+        return min(time for minute in DUE_MINUTES for base in (hour, hour + HOUR_S) if (time := base + minute * MINUTE_S) > self.clock.now())
+
+    def note_tick(self, time, was_outage=False):
+        self.ticks.append(Tick(time, self.step, copy.deepcopy(self.jobs), was_outage))
+
+    def may_wait(self, run):
+        job = self.jobs.get(key_of(run["job_name"]))
+        if run["reason"] == "ping":
+            return self.send_ping(job, run)
+        if run["status"] == "pending" and run["reason"] in ("paused", "waiting") and job.is_paused:
+            return True
+        return run["reason"] not in ("paused", "no_node") and super().may_wait(run)
+
+    def send_ping(self, job, run):
+        """Does the work of a job that runs elsewhere, once."""
+        if all(attempt.execution != run["id"] for attempt in self.commands.attempts(job.key)):
+            fails = self.commands.faults.get(job.key) == "always"
+            self.commands.record(job.key, run, "failed" if fails else "success")
+            self.clock.move_to(self.clock.now() + PING_REPETITION_S + 1)
+            url = self.get(f"/jobs/{job.id}")["ping_url"]
+            answer = self.node.post(url[url.index("/ping/"):] + ("/fail" if fails else ""))
+            assert answer.status == 200, answer
+        return False
+
+    def settle(self):
+        """Waits for quiet, and reads jobs and runs."""
+        try:
+            self.quiet()
+        except AssertionError as error:
+            raise Violation(4, str(error)) from None
+        shown, known, self.runs = {document["id"]: document for document in self.documents()}, self.runs, {}
+        for job in self.jobs.values():
+            job.shown = shown[job.id]
+            for run in self.runs_of(job.id):
+                step = known[run["id"]]["step"] if run["id"] in known else self.step
+                self.runs[run["id"]] = {**run, "key": job.key, "time": instant(run["scheduled_time"]), "step": step}
+
+    # --- questions of laws ---
+
+    @property
+    def is_disturbed(self):
+        return self.step in self.disturbed_steps
+
+    def history(self, key):
+        """The runs of a job that have ended, the oldest first."""
+        return [run for run in self.runs.values() if run["key"] == key and run["status"] in ENDED]
+
+    def fresh(self, key):
+        """Those that began and ended in this step."""
+        return [run for run in self.history(key) if run["step"] == self.step]
+
+    def unedited(self):
+        """The jobs whose fields this step has not changed."""
+        return [job for key, job in self.jobs.items() if key in self.before and (self.before[key].id, self.before[key].fields) == (job.id, job.fields)]
+
+    def parents_of(self, run):
+        return [self.runs[parent] for parent in run.get("parents", ()) if parent in self.runs]
+
+    def causes(self, run):
+        """The run, and all runs above it."""
+        return [run] + [cause for parent in self.parents_of(run) for cause in self.causes(parent)]
+
+    def above(self, job):
+        """The keys of all jobs above this one."""
+        return {key for parent in job.parents for key in {parent} | self.above(self.jobs[parent])}
+
+    def describe(self):
+        """The state, for a person who reads of a failure."""
+        lines = [f"{job.name}: {json.dumps(job.fields)} {json.dumps({name: (job.shown or {}).get(name) for name in ('health', 'disabled_reason')})}"
+                 for job in self.jobs.values()]
+        lines += [f"step {run['step']} {run['id'][-6:]} {run['key']} {run['scheduled_time'][11:23]} {run['trigger']} {run['status']} {run['reason'] or ''} "
+                  f"{run['node_id'] or ''} round {run.get('round', '')[-6:]} parents {[parent[-6:] for parent in run.get('parents', ())]}"
+                  for run in sorted(self.runs.values(), key=lambda run: run["id"])[-40:]]
+        return "\n".join(lines + [f"{name} got {self.inbox.events(name)}" for name in self.notifiers])

@@ -1,0 +1,49 @@
+# ctest: once release timeout=900
+"""Gives jobs random features, does random things to a cluster of three nodes, and checks eight laws after each step.
+
+| variable | default | |
+|---|---|---|
+| CHRONOS_LAWS_SEED | 1 | seed of the first sequence; the next ones count up. `random` picks one |
+| CHRONOS_LAWS_SECONDS | 120 | no sequence begins after this time; 0 plays one |
+| CHRONOS_LAWS_SHRINK_SECONDS | 240 | time to look for a shorter sequence that fails |
+| CHRONOS_LAWS | all | the laws to check, such as `2,4` |
+| CHRONOS_LAWS_STEPS | | a file with steps as a failure prints them, to play in place of random ones |
+
+Add a field in laws/features.py, an operation in laws/operations.py. laws/search.py lists the laws.
+"""
+import itertools
+import json
+import os
+import random
+import time
+import unittest
+from pathlib import Path
+
+from laws import search
+
+
+def setting(name, default):
+    return os.environ.get(f"CHRONOS_LAWS{name}") or default
+
+
+class LawsTest(unittest.TestCase):
+    def play(self, steps, origin):
+        laws = {int(law) for law in setting("", ",".join(map(str, search.LAWS))).split(",")}
+        if failure := search.play(steps, laws):
+            print(f"{origin} fails in step {len(failure.steps)}: {failure.text}", flush=True)
+            self.fail(f"{origin}: {search.shrink(failure, laws, float(setting('_SHRINK_SECONDS', 240)))}")
+
+    def test_laws(self):
+        if path := setting("_STEPS", None):
+            return self.play(json.loads(Path(path).read_text()), path)
+        first = random.randrange(10**9) if setting("_SEED", 1) == "random" else int(setting("_SEED", 1))
+        end = time.monotonic() + float(setting("_SECONDS", 120))
+        for seed in itertools.count(first):
+            self.play(search.draw_sequence(seed), f"CHRONOS_LAWS_SEED={seed}")
+            if time.monotonic() >= end:
+                break
+        print(f"seeds {first} to {seed}: {dict(search.performed.most_common())}")
+
+
+if __name__ == "__main__":
+    unittest.main()
