@@ -74,7 +74,7 @@ class Resources(ResourcesCase):
         self.assertEqual(self.out("lock", "set", "db", "--capacity", "2"), 'lock "db" updated: capacity 2\n')
         self.create("x", "--lock", "db")
         self.assertEqual(self.job("x")["locks"], ["db"])
-        self.assertRegex(self.out("lock", "list"), r"(?m)^db +2 +-$")
+        self.assertRegex(self.out("lock", "list"), r"(?m)^db +2 +- +-$")
         self.assertIn("what is \"many\"?", self.err("lock", "set", "db", "many", code=USAGE))
         self.assertEqual(self.out("lock", "delete", "db"), 'lock "db" deleted\n')
 
@@ -85,7 +85,7 @@ class Resources(ResourcesCase):
         notifier = self.json("notifier", "get", "ops")
         self.assertEqual((notifier["on"], notifier["tags"], notifier["repeat"], notifier["config"]),
                          (["failed", "missed"], {"team": "be"}, True, {"url": "http://127.0.0.1:9/x"}))
-        self.assertRegex(self.out("notifier", "list"), r"(?m)^ops +failed, missed +team=be +http +-$")
+        self.assertRegex(self.out("notifier", "list"), r"(?m)^ops +failed, missed +team=be +http +- +ok$")
         self.out("notifier", "set", "ops", "--command", "echo \"$CHRONOS_EVENT\"")
         self.assertIn("ended: success", self.out("notifier", "test", "ops", "--wait"))
         self.assertRegex(self.out("notifier", "get", "ops"), r"messages:\n(?s:.*)success")

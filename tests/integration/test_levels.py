@@ -35,7 +35,7 @@ class Levels(TestCase):
             self.at(cluster.nodes, 3)
             self.assertNotIn("new feature level", "".join(n.log() for n in cluster.nodes))
 
-            restart(cluster.nodes[2], 3)
+            restart(cluster.nodes[2], 4)
             self.at(cluster.nodes, 4)
             self.assertEqual({p["version"] for p in leader.status()["peers"]}, {leader.get("/version").json["version"]})
 

@@ -44,7 +44,8 @@ class Overview(TestCase):
             self.failing(node)
             node.create(name="hourly", schedule="30 * * * *", command="true")
             before = node.get("/api/v1/attention").json
-            self.assertEqual(before["counts"], {"jobs": 2, "enabled": 2, "running": 0, "attention": 1})
+            health = {"ok": 1, "failing": 1, "disabled": 0, "paused": 0, "held": 0, "slow": 0, "blocked": 0, "missed": 0, "silent": 0}
+            self.assertEqual(before["counts"], {"jobs": 2, "enabled": 2, "running": 0, "attention": 1, "health": health})
             [item] = before["attention"]
             self.assertEqual((item["job_name"], item["kind"], item["count"]), ("backup", "failing", 2))
             self.assertEqual(item["last_error"], "FATAL: too many clients")
@@ -68,11 +69,12 @@ class Overview(TestCase):
             def item():
                 return next(iter(node.get("/api/v1/attention").json["attention"]), None)
             found = wait_for(item, "the job to need somebody")
-            self.assertEqual((found["kind"], found["detail"], found["placement"]), ("missed", "no_node", {"tags": {"gpu": "yes"}}))
+            self.assertEqual((found["kind"], found["health"]["state"]), ("held", "held"))
+            self.assertEqual(found["health"]["reason"], 'no node has the executor "shell" and the tag gpu=yes')
             node.patch("/api/v1/jobs/gpu", {"schedule": "@manually"})
             self.assertEqual(node.stop(), 0)
             node.start()
-            self.assertEqual(item()["kind"], "missed")
+            self.assertEqual(item()["health"], found["health"])
 
     def test_lines(self):
         with Node() as node:
@@ -136,24 +138,26 @@ class Overview(TestCase):
                 os.execve(CTL, [CTL, "--server", f"127.0.0.1:{node.port}", "top"], {"PATH": os.environ["PATH"], "TERM": "xterm"})
             shown = b""
 
-            def until(pattern, what):
+            def fits():
+                """The last complete screen. One of the old size can still be on its way."""
+                screens = re.findall(rb"(?s)\x1b\[H(.*?)\x1b\[J", shown)
+                lines = re.sub(rb"\x1b\[[0-9;?]*[A-Za-z]|\r", b"", b"".join(screens[-1:])).split(b"\n")
+                return 1 < len(lines) <= 5 and max(map(len, lines)) <= 20
+
+            def until(condition, what):
                 nonlocal shown
                 end = time.monotonic() + DEADLINE_S
-                while not re.search(pattern, shown):
+                while not condition():
                     self.assertLess(time.monotonic(), end, (what, shown[-2000:]))
                     if select.select([terminal], [], [], 0.1)[0]:
                         shown += os.read(terminal, 65536)
-            until(rb"Jobs: +0", "the first screen")
+            until(lambda: re.search(rb"Jobs: +0", shown), "the first screen")
             self.failing(node)
-            until(rb"1 needs attention", "the change")
+            until(lambda: b"1 needs attention" in shown, "the change")
             fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("HHHH", 5, 20, 0, 0))
-            shown = b""
-            until(rb"\x1b\[J", "a screen of the new size")
-            screen = re.sub(rb"\x1b\[[0-9;?]*[A-Za-z]", b"", shown.split(b"\x1b[H")[-1]).replace(b"\r", b"").split(b"\n")
-            self.assertLessEqual(len(screen), 5)
-            self.assertLessEqual(max(map(len, screen)), 20, screen)
+            until(fits, "a screen of the new size")
             os.write(terminal, b"q")
-            until(rb"\x1b\[\?1049l", "the end")
+            until(lambda: b"\x1b[?1049l" in shown, "the end")
             self.assertEqual(os.waitpid(child, 0)[1], 0)
             os.close(terminal)
 
