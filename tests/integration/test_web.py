@@ -5,6 +5,7 @@ import json
 import re
 import subprocess
 import unittest
+from urllib.parse import urlsplit
 
 from harness import BUILD, ROOT, Node, TestCase, wait_for
 from members import Cluster, Member, free_port
@@ -75,7 +76,7 @@ class Page(PageCase):
             page.sees(re.escape(f"FATAL: {MARKUP}"))
             page.press("Run now: backup")
             page.sees("backup was started")
-            page.sees("failed 2 times in a row: exit code 3")
+            page.sees("failing 2 times in a row: the process exited with code 3")
             page.press("Disable backup")
             page.sees("backup is disabled. It runs at no time")
             page.sees("1 is disabled")
@@ -319,12 +320,46 @@ class Page(PageCase):
             page.press("Save")
             page.sees("Not saved")
             page.write("Tell the notifiers of a run", "10m")
+            page.press("Delete it if that run succeeded")
             page.press("Save")
             page.sees("report is saved")
+            page.sees(r"After its last run\s+It is deleted if that run succeeded")
             job = node.get("/api/v1/jobs/report").json
             self.assertEqual({name: job[name] for name in ("tags", "placement", "exclude", "locks", "depends_on", "warn_after")},
                              {"tags": {"team": "backend"}, "placement": {"tags": {"zone": "b"}, "all": True}, "exclude": ["holidays"], "locks": ["db"],
                               "depends_on": [{"job": "import", "on": "any"}], "warn_after": "10m"})
+
+    def test_pings(self):
+        with Node() as node:
+            def ping():
+                url = page.script("return document.querySelector('dd code').innerText")
+                self.assertRegex(url, rf"^http://127.0.0.1:{node.port}/ping/\w+$")
+                self.assertEqual(node.get(urlsplit(url).path).status, 200)
+                return urlsplit(url).path
+            page = self.show(node, "new")
+            page.write("Name", "nas")
+            page.press("It runs elsewhere and sends pings")
+            page.write("Time from one ping to the next", "1h")
+            page.write("A ping may be late by", "10m")
+            page.sees("A ping is due 1h after the last one")
+            page.press("Save")
+            page.sees(r"(?s)Expects a ping 1h after the last one.*A ping may be late by\s+10m")
+            old = ping()
+            page.press("Renew")
+            page.press("Renew it")
+            wait_for(lambda: old not in page.text(), "the new URL")
+            ping()
+            self.assertEqual(node.get(old).status, 404)
+            page.press("Edit")
+            page.write("Time from one ping to the next", "2h")
+            page.press("Save")
+            page.sees("Expects a ping 2h after the last one")
+            page.press("Edit")
+            page.write("Time from one ping to the next", "")
+            page.write("Schedule", "0 3 * * *")
+            page.press("Save")
+            page.sees("Expects a ping at 03:00 every day")
+            self.assertEqual(node.get("/api/v1/jobs/nas").json["ping"], {"grace": "10m"})
 
     def test_past_times(self):
         """A backfill: what it would run, how far it is, and its end."""

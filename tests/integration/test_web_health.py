@@ -1,14 +1,30 @@
 # ctest: once release timeout=600
 """What the web page says about the state of jobs: each view tells the same, and nothing is green while work is missing."""
+import re
 import unittest
 
-from harness import Node, wait_for
+from harness import Node, Receiver, wait_for
+from members import Cluster
 from web_page import PageCase
 
 
 class Health(PageCase):
     def go(self, view):
         self.browser.script("location.hash = arguments[0]", f"#/{view}")
+
+    def agree(self, node, name, state):
+        """The overview, the filtered list and the head of the job show the daemon's health. Ends on the job."""
+        def health():
+            found = node.get(f"/api/v1/jobs/{name}").json["health"]
+            return found["state"] == state and found
+        reason = re.escape(wait_for(health, f"{name} to be {state}")["reason"].removeprefix("failed"))
+        page = self.show(node)
+        page.sees(rf"(?s)1 is {state}.*\n{name}\s+{state}.*{reason}")
+        self.go("jobs?state=attention")
+        page.sees(rf"{name}\s+{state}.*{reason}")
+        page.press(name)
+        page.sees(rf"{name}\s+{state.capitalize()}.*{reason}")
+        return page
 
     def test_paused_and_disabled(self):
         with Node() as node:
@@ -19,16 +35,26 @@ class Health(PageCase):
             page.press("until somebody resumes")
             page.write("Reason", "new disk")
             page.press("Pause it")
-            page.sees("It is paused without an end: new disk")
+            page.sees("Paused.*new disk.*Runs at")
             self.assertTrue(node.get("/api/v1/jobs/a").json["enabled"])
             self.go("jobs")
-            page.sees(r"(?s)a is paused without an end: new disk.*\ta\s+paused\s.*\tc\s.*disabled")
+            page.sees(r"(?s)a is paused until somebody resumes: new disk.*Paused\s+1\s+Disabled\s+1")
+            for choice, name in (("paused", "a"), ("disabled", "c")):
+                self.go(f"jobs?state={choice}")
+                page.sees(rf"Next run\s+{name}\s+{choice}")
+                page.rows(1)
+            self.go("")
+            page.sees("1 job runs as planned. 1 is paused. 1 is disabled.")
             self.go("jobs/a")
             page.sees("Every time it was due")
+            page.press("Disable")
+            page.press("Enable")
+            page.sees("a is enabled, but still paused")
             page.press("Resume")
             page.sees("The pause of a has ended")
+            wait_for(lambda: "Paused" not in page.text(), "the end of the pause")
             node.post("/api/v1/pauses", {"jobs": ["a", "b"]})
-            page.sees("It is paused without an end")
+            page.sees("Paused.*Runs at")
             page.press("Resume")
             page.sees("a shares its pause with other jobs")
             page.press("Resume them")
@@ -37,11 +63,11 @@ class Health(PageCase):
 
     def test_a_run_that_hangs(self):
         with Node() as node:
-            node.create(name="hangs", schedule="@manually", command="exec sleep 600")
+            node.create(name="hangs", schedule="@manually", command="exec sleep 600", warn_after="1s")
             run = node.trigger("hangs")["id"]
             for _ in range(101):  # more than the view loads
                 node.trigger("hangs")
-            page = self.show(node, "jobs/hangs")
+            page = self.agree(node, "hangs", "slow")
             page.sees(r"(?s)Running for .*100 runs skipped since .*: the previous run was still running")
             page.press("Cancel")
             self.assertEqual(node.ended(run)["status"], "cancelled")
@@ -58,6 +84,84 @@ class Health(PageCase):
             self.assertNotRegex(page.text(), "triggered|No run is scheduled|@manually")
             page.press("Edit")
             page.sees(r"When it runs\s+After load\.")
+
+    def test_blocked_jobs(self):
+        with Node() as node:
+            node.create(name="transform", schedule="@manually", command=r"printf '\033[31mno table\033[0m\n'; exit 3")
+            node.create(name="load", depends_on=["transform"], command="true")
+            node.create(name="publish", depends_on=["load"], command="true")
+            node.create(name="other", schedule="@manually", command="true")
+            node.ended(node.trigger("transform")["id"])
+            page = self.agree(node, "transform", "failing")
+            self.go("")
+            page.sees("3 jobs need attention\n+1 is failing, 2 are blocked. 1 other job runs as planned")
+            page.sees(r"(?s)\nno table\n.*It blocks load, publish")
+            self.assertEqual(page.script("return document.querySelectorAll('.trouble').length"), 1)
+            self.go("jobs?state=attention")
+            page.sees(r"(?s)Need attention\s+3.*load\s+blocked.*publish\s+blocked")
+            page.press("load")
+            page.sees(r"(?s)Blocked.*See transform")
+            page.press("skipped: its parent transform failed")
+            page.sees(r"(?s)Skipped because of\s+transform.*Its round\s+transform\s+failed.*load\s+skipped.*publish\s+skipped")
+            page.press("transform", "dd a")
+            page.sees("transform failed: exit code 3")
+
+    def test_a_node_that_fails(self):
+        with Cluster() as cluster:
+            node, bad = cluster.leader(), cluster.followers()[0].name
+            node.create(name="fleet", schedule="@manually", placement="all", command=f"[ $CHRONOS_NODE_ID != {bad} ]")
+            wait_for(lambda: all(one["reachable"] for one in node.get("/api/v1/cluster/nodes").json["nodes"]), "all nodes")
+            for run in node.trigger("fleet")["executions"]:
+                node.ended(run)
+            page = self.agree(node, "fleet", "failing")
+            page.sees(f"Failing.*{bad}.*Runs only")
+
+    def test_a_join(self):
+        with Node() as node:
+            for name in ("a", "b"):
+                node.create(name=name, schedule="@manually", command="true")
+            node.create(name="both", depends_on=["a", "b"], command="true")
+            page = self.show(node, "jobs/both")
+            page.sees("Runs after a and b")
+            node.trigger("a")
+            page.sees(r"Waits for b\. It has a of .* \(succeeded\)")
+            node.trigger("b")
+            page.sees("after another job")
+            wait_for(lambda: "Waits for b" not in page.text(), "the join to be empty")
+
+    def test_a_lock_without_a_capacity(self):
+        with Node() as node:
+            runs = {}
+            for name in ("first", "second", "third"):
+                node.create(name=name, schedule="@manually", command="exec sleep 600", locks=["warehouse"])
+                runs[name] = node.trigger(name)["id"]
+            page = self.show(node, "settings/locks")
+            page.sees(r"warehouse\s+1 run\s+first\s+second, third")
+            page.press("third")
+            page.sees("third waits for the lock warehouse, held by first")
+            node.post(f"/api/v1/executions/{runs['first']}/cancel")
+            page.sees("third waits for the lock warehouse, held by second")
+            page.press("second")
+            page.sees("second has run for")
+
+    def test_a_notifier_that_cannot_deliver(self):
+        with Node() as node, Receiver(lambda path, nth: (404, {}, b"no such channel")) as chat:
+            def state():
+                return node.get("/api/v1/notifiers/ops").json["health"]["state"]
+            node.put("/api/v1/notifiers/ops", {"webhook": chat.url, "group_wait": "0s"})
+            node.create(name="a", schedule="@manually", command="exit 1")
+            node.trigger("a")
+            wait_for(lambda: state() == "failing", "a message that fails")  # no event tells the page
+            page = self.show(node)
+            page.sees(r"(?s)The notifier ops cannot deliver.*Notifier ops\s+failing")
+            page.press("See the messages of ops")
+            page.sees(r"(?s)ops\s+failing.*Newest messages")
+            page.press("Notifiers")
+            page.sees(r"ops\s+failing")
+            node.put("/api/v1/notifiers/ops", {"command": "true", "group_wait": "0s"})
+            wait_for(lambda: state() == "ok", "the message that is owed")
+            self.show(node, "settings/notifiers")
+            page.sees(r"ops\s+ok")
 
 
 if __name__ == "__main__":

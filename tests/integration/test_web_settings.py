@@ -28,9 +28,9 @@ class Settings(PageCase):
             page.write("Only for jobs with these labels", "team=backend")
             page.press("Save")
             page.sees("ops is saved")
-            page.sees("failures, recoveries, long runs, silence")
+            page.sees("failures, recoveries, long runs, silence, held jobs")
             stored = node.get("/api/v1/notifiers/ops").json
-            self.assertEqual((stored["tags"], stored["on"]), ({"team": "backend"}, ["failed", "recovered", "running_too_long", "silent"]))
+            self.assertEqual((stored["tags"], stored["on"]), ({"team": "backend"}, ["failed", "recovered", "running_too_long", "silent", "held"]))
             page.press("Send a sample to ops")
             page.press("See what became of it")
             page.sees("told: .*sample")
@@ -38,12 +38,14 @@ class Settings(PageCase):
             page.sees("Newest messages\n+succeeded")
             node.put("/api/v1/notifiers/ops", {**stored, "description": "theirs"})
             page.press("Tell each failure, not only the first in a row")
+            page.press("Send the last lines of the output, too")
             page.press("Save")
             page.sees("Somebody has changed this notifier meanwhile")
             page.press("Keep my text, to save it over theirs")
             page.press("Save")
             page.sees("ops is saved")
-            self.assertTrue(node.get("/api/v1/notifiers/ops").json["repeat"])
+            stored = node.get("/api/v1/notifiers/ops").json
+            self.assertEqual((stored["repeat"], stored["output"]), (True, True))
             page.press("ops")
             page.press("Delete")
             page.sees("Messages that are not sent yet are cancelled")
@@ -86,7 +88,7 @@ class Settings(PageCase):
             self.assertEqual(node.stop(), 0)
             node.environment["CHRONOS_SECRETS_KEY_FILE"] = str(keys)
             node.start()
-            wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] == 2, "feature level 2")
+            wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "feature level 2")
             old = node.put("/api/v1/variables/PW", {"value": "s3cret", "secret": True}).json["key"]
             keys.write_text("fedcba9876543210" * 4 + "\n" + "0123456789abcdef" * 4)
             os.kill(node.process.pid, signal.SIGHUP)
@@ -230,6 +232,17 @@ jobs:
             page.press("Change 2")
             page.sees("2 are changed")
             self.assertEqual([node.get(f"/api/v1/jobs/{name}").json["schedule"] for name in ("old", "new")], ["@weekly", "@daily"])
+
+    def test_files_with_finished_jobs_and_pings(self):
+        with Node() as node:
+            node.create(name="over", schedule="@daily", command="true")
+            file = node.work / "jobs.yaml"
+            file.write_text("jobs: [{name: over, schedule: '@at 2020-01-01T00:00:00Z', command: 'true'}, {name: nas, ping: {every: 1h}}]")
+            page = self.show(node, "import")
+            page.attach("File", file)
+            page.press("Create 1, change 1")
+            page.sees("1 is created, 1 is changed")
+            page.sees(f"new ping URL: http://127.0.0.1:{node.port}{node.get('/api/v1/jobs/nas').json['ping_url']}")
 
     def test_editing_yaml(self):
         with Node() as node:

@@ -22,6 +22,9 @@ def fill(node):
                 env={"MARKUP": MARKUP}, locks=[LONG["lock"]])
     node.create(name="paused", schedule="0 2 * * *", webhook={"url": "http://127.0.0.1:1/", "headers": {"X-Markup": MARKUP}, "body": MARKUP}, enabled=False)
     node.patch("/api/v1/jobs/paused", {"description": MARKUP})
+    node.create(name="nas", ping={"every": "1h"})
+    node.create(name="b" * 128, depends_on=[job], command="true")
+    node.create(name="join", depends_on=[job, "nas"], command="true")
     run = node.ended(node.trigger(job)["id"])["id"]
     for path, body in ((f"notifiers/{LONG['notifier']}", {"webhook": f"http://{'h' * 100}.example/", "description": MARKUP}),
                        (f"variables/{LONG['variable']}", {"value": MARKUP + "v" * 500}), (f"calendars/{LONG['calendar']}", {"days": ["12-25"]}),
@@ -38,7 +41,8 @@ def fill(node):
 def views(run):
     """Their addresses, and a text that each has once it is complete."""
     job = LONG["job"]
-    yield from {"": "1 job needs", "jobs": "2 jobs", f"jobs/{job}": "Every time", "jobs/paused": "X-Markup|headers", f"runs/{run}": "onerror", "runs": "exit code",
+    yield from {"": "It blocks", "jobs": "5 jobs", "jobs/nas": "Renew", "jobs/join": "Waits for", f"jobs/{job}": "Every time", "jobs/paused": "X-Markup|headers",
+                f"runs/{run}": "(?s)onerror.*Its round", "runs": "exit code",
                 "new": "New job", f"jobs/{job}/edit": "Edit as YAML", f"jobs/{job}/backfill": "What will run", f"jobs/{job}/run": "Command", "import": "File",
                 "cluster": "1 node", "settings": "Audit log", "settings/pauses": "onerror", "new/pause": "Reason", "new/token": "It ends after",
                 "settings/audit": "created the token", "new/notifier": "Slack"}.items()

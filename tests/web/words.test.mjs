@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {after, arePaused, chooseZone, distance, duration, elsewhere, exactly, field, plain, readTime, result, sentence, setAway, trouble, when} from "../../core/web/page/words.js";
+import {after, arePaused, chooseZone, distance, duration, elsewhere, exactly, field, healthMark, healthWords, plain, readTime, result, sentence, setAway, when} from "../../core/web/page/words.js";
 
 const NOW = Date.parse("2026-12-24T10:30:00Z");
 const at = (text) => Date.parse(text);
@@ -40,10 +40,18 @@ test("runs in words", () => {
   assert.equal(result(run({status: "pending", reason: "no_node"}), NOW), "waits: no node matches its placement");
   assert.equal(sentence(run({status: "skipped", reason: "overlap"}), NOW), "a was skipped: the previous run was still running");
   assert.equal(sentence(run({status: "cancelled", reason: "user"}), NOW), "a was cancelled by a person");
-  const item = {kind: "failing", count: 3, typical_ms: null, execution: run({status: "failed", exit_code: 1})};
-  assert.equal(trouble(item, NOW), "failed 3 times in a row: exit code 1");
-  assert.equal(trouble({kind: "quarantined", quarantined: {nodes: ["n1", "n2"]}}, NOW), "quarantined: it crashed its executor on n1 and n2");
+  assert.equal(result(run({status: "skipped", reason: "parent", error: "its parent b failed"}), NOW), "skipped: its parent b failed");
+  assert.equal(result({status: "skipped", reason: "parent"}, NOW), "skipped: because of a job before it");
+  const waits = {lock: "db", holders: [{job: "b"}, {job: "b"}]};
+  assert.equal(result(run({status: "pending", reason: "lock", waits_for: waits}), NOW), "waits for the lock db, held by b");
   assert.equal(sentence(run({status: "lost", reason: "quarantined"}), NOW), "a was stopped: the job crashed its executor");
+});
+
+test("health in words", () => {
+  assert.equal(healthWords({state: "ok", reason: ""}), "ok");
+  assert.equal(healthWords({state: "failing", reason: "timed out on n3"}), "failing: timed out on n3");
+  assert.equal(healthWords({state: "failing", reason: "failed on n3: exit code 1"}), "failing on n3: exit code 1");
+  assert.equal(healthMark({state: "of a later version"}), "miss");
 });
 
 test("parents and pauses in words", () => {

@@ -6,13 +6,17 @@ const PIECE_BYTES = 900000; // the API takes 1 MiB at once, if the configuration
 
 const address = ({list, json}) => `${list}/${encodeURIComponent(json.name)}`;
 
-async function put(item, query = "", condition = {}) {
-  const response = await send("PUT", address(item) + query, {headers: {"Content-Type": "application/json", ...condition}, body: toJson(item.json)});
+/** As the API's import sends a job: its times may be over, and `enabled: true` must not start a job that has stopped by itself. */
+async function put(item, query = {}, condition = {}) {
+  const isJob = item.list === "jobs";
+  const json = isJob && item.json.enabled === true ? {...item.json, enabled: undefined} : item.json;
+  const asked = new URLSearchParams({...query, ...(isJob && {allow_past: "true"})}).toString();
+  const response = await send("PUT", address(item) + (asked && `?${asked}`), {headers: {"Content-Type": "application/json", ...condition}, body: toJson(json)});
   return {after: await response.json(), isSame: response.headers.has("ETag")}; // a trial has an ETag if it changes nothing
 }
 
 /** An item as the file would make it. */
-export const tryItem = (item) => put(item, "?dry_run=true");
+export const tryItem = (item) => put(item, {dry_run: "true"});
 
 /** An item as the cluster has it; null if there is none. */
 const read = (item) =>
@@ -88,7 +92,7 @@ export async function plan(items) {
 
 /** Stores an item if the cluster still has what the plan saw. */
 const replace = (item) =>
-  put(item, "", item.before ? {"If-Match": `"${item.before.version}"`} : {"If-None-Match": "*"}).then(() => item, (problem) => ({...item, result: "failed", problem}));
+  put(item, {}, item.before ? {"If-Match": `"${item.before.version}"`} : {"If-None-Match": "*"}).then(() => item, (problem) => ({...item, result: "failed", problem}));
 
 /** A job can depend on another one only after that has changed, so refused ones are tried again while others succeed. */
 async function replaceJobs(items) {

@@ -1,7 +1,7 @@
 // A job as people write it, and what changed between two of them.
 
 const SERVER_ONLY = new Set(["id", "version", "disabled_reason", "quarantined", "created_at", "updated_at", "updated_by", "next_run", "last_run",
-  "last_status", "running", "ping_url", "held", "warnings", "recent", "typical_ms", "schedule_description", "attention"]);
+  "last_status", "running", "ping_url", "held", "warnings", "recent", "typical_ms", "schedule_description", "attention", "health", "join"]);
 const SHORT = {shell: ["command", "command"], http: ["webhook", "url"]};
 
 const isEmpty = (value) =>
@@ -16,9 +16,12 @@ function work(executor, config) {
   return {[field]: isEmpty(rest) ? value : config};
 }
 
+/** A job without what the server adds. */
+export const ownFields = (job) => Object.fromEntries(Object.entries(job).filter(([field]) => !SERVER_ONLY.has(field)));
+
 /** The whole job for a file: `job apply` gives what a file leaves out its default. */
 export function asFile({executor, config, ...job}) {
-  const kept = Object.entries(job).filter(([field, value]) => !SERVER_ONLY.has(field) && !isEmpty(value));
+  const kept = Object.entries(ownFields(job)).filter(([, value]) => !isEmpty(value));
   const at = kept.findIndex(([field]) => field === "timezone") + 1;
   return Object.fromEntries([...kept.slice(0, at), ...Object.entries(work(executor, config)), ...kept.slice(at)]);
 }

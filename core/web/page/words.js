@@ -187,6 +187,8 @@ const ENDS = {
   queue_full: "skipped: too many runs waited",
   catchup_window: "missed: no node could run it in time",
   paused: "skipped: the job was paused",
+  disabled: "skipped: the job was disabled",
+  parent: "skipped: because of a job before it",
   failures: "skipped: the job was disabled after its failures",
   capacity: "skipped: the previous run still waited for a free node",
   no_node: "skipped: the previous run still waited for a node",
@@ -211,16 +213,24 @@ export function cause(run) {
   return run.error || "no exit code";
 }
 
+/** The lock or the parent behind a reason. The short form of a run, as in `recent`, has neither. */
+function obstacle(run) {
+  if (run.reason === "parent" && "error" in run && run.error) return `skipped: ${run.error}`;
+  if (run.reason !== "lock" || !("waits_for" in run)) return null;
+  const {lock, holders} = run.waits_for;
+  return `waits for the lock ${lock}${holders.length > 0 ? `, held by ${some([...new Set(holders.map((one) => one.job))], 3)}` : ""}`;
+}
+
 /** What became of a run: "succeeded", "failed: exit code 1", "skipped: the previous run was still running" */
 export function result(run, now) {
   const reason = run.status === "pending" ? WAITS[run.reason] : run.status === "timeout" ? null : ENDS[run.reason];
-  if (reason) return reason;
+  if (reason) return obstacle(run) || reason;
   if (isAway(run)) return `running on ${run.node_id}, which cannot be reached`;
   switch (run.status) {
     case "success":
       return "succeeded";
     case "failed":
-      return run.attempts ? `failed: ${cause(run)}` : "failed";
+      return "attempts" in run ? `failed: ${cause(run)}` : "failed";
     case "timeout":
       return run.duration_ms ? `timed out after ${about(run.duration_ms)}` : "timed out";
     case "lost":
@@ -254,28 +264,15 @@ export function owner(run) {
 export function kind(run) {
   if (run.status === "success") return "good";
   if (run.status === "running") return "run";
-  if (run.status === "skipped" && ["catchup_window", "no_node", "capacity"].includes(run.reason)) return "miss";
+  if (run.status === "skipped" && ["catchup_window", "no_node", "capacity", "parent"].includes(run.reason)) return "miss";
   if (["failed", "timeout", "lost"].includes(run.status)) return "bad";
   return "off";
 }
 
-/** The reason in a row of the list "Needs attention". */
-export function trouble(item, now) {
-  const run = item.execution;
-  if (item.kind === "quarantined") return `quarantined: it crashed its executor on ${[...new Set(item.quarantined.nodes)].join(" and ")}`;
-  if (item.kind === "slow" && isAway(run)) return result(run, now);
-  if (item.kind === "slow")
-    return `still running after ${about(now - Date.parse(run.started_at))}, usually ${about(item.typical_ms)}`;
-  if (item.kind === "missed") {
-    const which = item.count > 1 ? `${item.count} times since ${when(Date.parse(item.since), now)}` : when(Date.parse(item.since), now);
-    return `missed ${which}: ${item.detail === "no_node" ? "no node matched its placement" : "nobody could start it in time"}`;
-  }
-  const often = item.count > 1 ? ` ${item.count} times in a row` : "";
-  const usual = item.typical_ms ? `, usually ${about(item.typical_ms)}` : "";
-  if (run.status === "timeout") return `timed out${often}${run.duration_ms ? ` after ${about(run.duration_ms)}${usual}` : ""}`;
-  if (run.status === "lost") return `lost${often}: its node went away`;
-  return `failed${often}: ${cause(run)}`;
-}
+export const healthMark = ({state}) => ({ok: "good", disabled: "off", paused: "off", failing: "bad", slow: "slow"})[state] || "miss";
+
+/** "ok", "slow: a run takes longer than warn_after". "failing: failed on chronos-3" is "failing on chronos-3". */
+export const healthWords = ({state, reason}) => (reason ? `${state}: ${reason}`.replace(/^failing: failed\b/, "failing") : state);
 
 /** A line of output as a terminal would leave it: without colours, and what a progress bar wrote last. */
 export const plain = (line) =>

@@ -1,6 +1,6 @@
 // Small pieces that every view uses.
 import {Component, forwardRef, Fragment, h, useEffect, useRef, useState} from "../h.js";
-import {call, isLost, may, server} from "../api.js";
+import {call, isLost, may, server, useApi} from "../api.js";
 import {now} from "../clock.js";
 import {coming, elsewhere, exactly, field, result} from "../words.js";
 
@@ -104,7 +104,8 @@ export const disable = (name) =>
   act("POST", `jobs/${name}/disable`, undefined, () =>
     say(`${name} is disabled. It runs at no time until you enable it.`, {text: "Undo", onClick: () => enable(name)}),
   );
-export const enable = (name) => act("POST", `jobs/${name}/enable`, undefined, () => say(`${name} is enabled.`));
+export const enable = (name) =>
+  act("POST", `jobs/${name}/enable`, undefined, (job) => say(`${name} is enabled${job.health?.state === "paused" ? ", but still paused" : ""}.`));
 export const cancel = (run) =>
   act("POST", `executions/${run.id}/cancel`, undefined, (answer) =>
     say(answer.status === "cancelled" ? "The run is cancelled." : "The run was asked to end. It is killed if it does not."),
@@ -114,6 +115,13 @@ export const JobLink = ({name}) => h("a", {href: `#/jobs/${name}`}, name);
 
 /** Elements with a text between them. */
 export const joined = (elements, between = ", ") => elements.map((one, i) => h(Fragment, {key: i}, i > 0 && between, one));
+
+const NAMED = 5; // runs with the names of their jobs, each of which takes a request
+const RunLink = ({id}) => h("a", {href: `#/runs/${id}`}, useApi(`executions/${id}`, {topics: []}).data?.job_name || "a run");
+
+/** @param {{ids: string[]}} props */
+export const RunLinks = ({ids}) =>
+  h(Fragment, null, joined(ids.slice(0, NAMED).map((id) => h(RunLink, {key: id, id}))), ids.length > NAMED && ` and ${ids.length - NAMED} more`);
 
 /** Asks before something that cannot simply be taken back. The text says what will happen. */
 export function Confirm({title, children, action, otherwise = "Keep it as it is", onConfirm, onClose}) {

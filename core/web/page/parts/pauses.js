@@ -17,12 +17,12 @@ const LENGTHS = [
 /** @returns {any[]} the pauses in force */
 export const usePauses = () => (useApi("pauses?limit=1000", {topics: ["cluster", "job"]}).data?.pauses || []).filter((pause) => pause.state === "active");
 
-export const isForAll = ({jobs, tags}) => !jobs && Object.keys(tags || {}).length === 0;
+const isForAll = ({jobs, tags}) => !jobs && Object.keys(tags || {}).length === 0;
 
 export const resume = (pause) => act("DELETE", `pauses/${pause.id}`, undefined, () => say(`The pause of ${pausedJobs(pause)} has ended.`));
 
 /** "until today 18:00: database upgrade" */
-export const pauseTerms = ({until, reason}, now) => `${until ? `until ${when(Date.parse(until), now)}` : "without an end"}${reason ? `: ${reason}` : ""}`;
+export const pauseTerms = ({until, reason}, now) => `${until ? `until ${when(Date.parse(until), now)}` : "until somebody resumes"}${reason ? `: ${reason}` : ""}`;
 
 /** A calm page must not hide that nothing runs. */
 export const PauseNotices = ({pauses, now}) =>
@@ -70,7 +70,3 @@ export function PauseDialog({which, onBegin = () => {}, onClose}) {
     ),
   );
 }
-
-/** The pause that covers a job. */
-export const pauseOf = (job, pauses) =>
-  pauses.find(({jobs, tags}) => (!jobs || jobs.includes(job.name)) && Object.entries(tags || {}).every(([key, tag]) => job.tags[key] === tag));

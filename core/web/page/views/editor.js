@@ -5,7 +5,7 @@ import {after, capital, duration, exactly, field, hasSchedule, kind, plain, resu
 import {Action, Button, copy, explain, Mark, NextTimes, say, useRested, Waiting} from "../parts/parts.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
 import {Choice, errorAt, Field, Options, Parsed} from "../parts/form.js";
-import {asFile, fromFile, labelLines, leaves, mergePatch, parentLines, readLabels, readParents, readPlacement, writePlacement} from "../document.js";
+import {asFile, fromFile, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents, readPlacement, writePlacement} from "../document.js";
 import {readYaml} from "../read-yaml.js";
 import {yaml} from "../yaml.js";
 
@@ -22,17 +22,20 @@ const OVERLAP = [
   ["queue", "Let the new run wait"],
 ];
 const WORK = {shell: "A command", http: "A web request", smtp: "An e-mail"};
+const PING = ""; // in place of an executor
+const PRESET = "0 4 * * *";
+const RETRY = {max_attempts: 1, initial_interval: "30s"};
 
 const fresh = (query) => ({
   name: query.get("name") || "",
   description: "",
-  schedule: query.get("schedule") || "0 4 * * *",
+  schedule: query.get("schedule") || PRESET,
   timezone: zone(),
   executor: query.has("webhook") ? "http" : "shell",
   config: query.has("webhook") ? {url: query.get("webhook")} : {command: query.get("command") || ""},
   timeout: "1h",
   concurrency: "forbid",
-  retry_policy: {max_attempts: 1, initial_interval: "30s"},
+  retry_policy: RETRY,
   tags: {},
   notify: [],
 });
@@ -67,19 +70,42 @@ function Known({executor}) {
   );
 }
 
-function Work({job, set, setJob, errorOf}) {
+/** The job with another executor, or with pings in place of one. */
+function withWork({executor, config, ping, ...job}, next) {
+  if (next !== PING) return {...job, schedule: job.schedule ?? PRESET, retry_policy: job.retry_policy || RETRY, executor: next, config: {shell: {command: ""}, http: {url: ""}}[next] || {}};
+  const {retry_policy, placement, locks, ...rest} = job;
+  return {...rest, ping: {grace: "5m"}};
+}
+
+/** Only a new job can choose between pings and an executor here: a stored one has more fields that the other kind refuses. */
+function WorkChoice({job, isNew, setJob}) {
   const executors = useApi("executors", {topics: []}).data?.executors || [];
-  const known = [...new Set(["shell", "http", ...executors.map((one) => one.name), job.executor])];
+  if (job.ping && !isNew) return h("p", {className: "field quiet"}, "Its work runs elsewhere and reports with pings.");
+  const known = [...new Set(["shell", "http", ...executors.map((one) => one.name), job.executor].filter(Boolean))].map((one) => [one, WORK[one] || one]);
+  const options = isNew ? [...known, [PING, "It runs elsewhere and sends pings"]] : known;
+  return h(Choice, {legend: "What runs", name: "executor", options, chosen: job.executor || PING, onChange: (next) => setJob(withWork(job, next))});
+}
+
+/** `schedule` is the one that the job gets back without a period. */
+function Ping({job, schedule, setJob, errorOf}) {
+  const {every = "", ...rest} = job.ping;
+  const setEvery = ({target}) => setJob({...job, schedule: target.value ? undefined : schedule, ping: {...(target.value && {every: target.value}), ...rest}});
+  const setGrace = ({target}) => setJob({...job, ping: {...job.ping, grace: target.value}});
+  return h(Fragment, null,
+    h(Field, {label: "Time from one ping to the next", help: "Such as 1h. Empty: pings are due by a schedule.", value: every, error: errorOf("ping/every"), onChange: setEvery}),
+    h(Field, {label: "A ping may be late by", help: "Then the run fails.", required: true, value: rest.grace || "", error: errorOf("ping/grace"), onChange: setGrace}),
+  );
+}
+
+function Work({job, set, errorOf}) {
   const {executor, config} = job;
   const main = {shell: "command", http: "url"}[executor];
   const error = errorOf("config", "executor", "command", "webhook");
-  const choose = (next) => setJob({...job, executor: next, config: {shell: {command: ""}, http: {url: ""}}[next] || {}});
   const help =
     executor === "shell"
       ? "Runs with /bin/sh on the node. Name secrets as variables or files; everybody who may read the job sees this text."
       : "Sent as POST. Any answer from 200 to 299 counts as success.";
   return h(Fragment, null,
-    h(Choice, {legend: "What runs", name: "executor", options: known.map((one) => [one, WORK[one] || one]), chosen: executor, onChange: choose}),
     main && !config.argv
       ? h(Field, {label: executor === "shell" ? "Command" : "URL", help, error}, (common) =>
           h("textarea", {...common, rows: executor === "shell" ? 3 : 1, required: true, value: config[main] || "", onChange: (event) => set("config", {...config, [main]: event.target.value})}),
@@ -185,6 +211,11 @@ const MISSED = [
   ["execute_all", "Run all later"],
   ["ignore", "Leave them out"],
 ];
+const AFTER_LAST = [
+  ["disable", "Disable it"],
+  ["delete_on_success", "Delete it if that run succeeded"],
+  ["delete", "Delete it in any case"],
+];
 const MORE = ["tags", "placement", "exclude", "only", "locks", "depends_on", "missed_run_policy", "warn_after", "max_silence"];
 
 /** What most jobs leave as it is. */
@@ -196,14 +227,15 @@ function More({job, set, errorOf}) {
   return h("details", {className: "field", open: MORE.some((name) => errorOf(name)) || undefined},
     h("summary", null, "More: labels, nodes, calendars, locks, other jobs"),
     h(Parsed, {label: "Labels, one a line", placeholder: "team=backend", value: job.tags, toLines: labelLines, fromLines: readLabels, ...lists("tags")}),
-    h(Choice, {legend: "Runs on", name: "where", options: WHERE, chosen: where, onChange: (next) => set("placement", writePlacement({where: next, tags}))}),
-    where !== "leader" &&
+    !job.ping && h(Choice, {legend: "Runs on", name: "where", options: WHERE, chosen: where, onChange: (next) => set("placement", writePlacement({where: next, tags}))}),
+    !job.ping && where !== "leader" &&
       h(Parsed, {label: "Only nodes with these labels, one a line", placeholder: "zone=b", value: tags, toLines: labelLines, fromLines: readLabels, error: errorOf("placement"), onChange: (next) => set("placement", writePlacement({where, tags: next}))}),
     h(Some, {legend: "Not in the times of", known: calendars, chosen: job.exclude, onChange: (next) => set("exclude", next)}),
     h(Some, {legend: "Only in the times of", known: calendars, chosen: job.only, onChange: (next) => set("only", next)}),
-    h(Parsed, {label: "Locks, one a line", help: "Runs of jobs with the same lock wait for each other.", value: job.locks, toLines: (all) => all || [], fromLines: (all) => all.map((one) => one.trim()).filter(Boolean), ...lists("locks")}),
+    !job.ping && h(Parsed, {label: "Locks, one a line", help: "Runs of jobs with the same lock wait for each other.", value: job.locks, toLines: (all) => all || [], fromLines: (all) => all.map((one) => one.trim()).filter(Boolean), ...lists("locks")}),
     h(Parsed, {label: "Runs after these jobs, one a line", help: "After their success. \"report failed\" or \"report any\" is for another end.", value: job.depends_on, toLines: parentLines, fromLines: readParents, ...lists("depends_on")}),
     h(Choice, {legend: "Times at which nobody could run it", name: "missed", options: MISSED, chosen: job.missed_run_policy || "execute_one", onChange: (next) => set("missed_run_policy", next)}),
+    h(Choice, {legend: "After its last time or run", name: "after_last", options: AFTER_LAST, chosen: job.after_last || "disable", onChange: (next) => set("after_last", next)}),
     text("warn_after", "Tell the notifiers of a run that takes longer than", "Such as 10m."),
     text("max_silence", "Tell them if no run succeeds for", "Such as 25h."),
   );
@@ -237,7 +269,7 @@ function readJob(text, job) {
   const [file, more] = readYaml(text);
   if (more || !file || !isGroup(file)) throw new Error("one job stands here: name, schedule, command");
   const list = ["exclude", "only", "locks", "notify", "depends_on"].find((name) => file[name] && !Array.isArray(file[name]));
-  const group = ["tags", "retry_policy", "config"].find((name) => file[name] && !isGroup(file[name]));
+  const group = ["tags", "retry_policy", "config", "ping"].find((name) => file[name] && !isGroup(file[name]));
   if (list) throw new Error(`${list} is a list, such as [a, b]`);
   if (group) throw new Error(`${group} has fields of its own`);
   return fromFile(file, job);
@@ -276,7 +308,7 @@ function Yaml({job, written, setJob}) {
 }
 
 function Preview({job, written, setJob, meaning, now}) {
-  const times = after(job) && !hasSchedule(job) ? null : meaning;
+  const times = job.ping?.every || (after(job) && !hasSchedule(job)) ? null : meaning;
   return h("div", {className: "preview"},
     h("section", {"aria-live": "polite"},
       h("h2", null, "When it runs"),
@@ -287,6 +319,7 @@ function Preview({job, written, setJob, meaning, now}) {
           h(NextTimes, {times: times.next, timezone: times.timezone, now}),
           times.warnings.map((warning) => h("p", {key: warning, className: "quiet"}, `Note: ${warning}.`)),
         ),
+      job.ping?.every && h("p", {className: "sentence"}, `A ping is due ${job.ping.every} after the last one.`),
       after(job) && h("p", {className: "sentence"}, hasSchedule(job) ? `Also ${after(job)}. For that alone, make the schedule @manually.` : `${capital(after(job))}.`),
     ),
     h(Yaml, {job, written, setJob}),
@@ -296,12 +329,11 @@ function Preview({job, written, setJob, meaning, now}) {
 /** Somebody else has saved the job meanwhile: both versions, and what to do. */
 function Conflict({conflict, mine, onTheirs, onBoth}) {
   const {base, theirs} = conflict;
-  const strip = ({version, updated_at, updated_by, next_run, last_run, last_status, running, ...job}) => job;
   const own = new Map(leaves(mine));
   return h("div", {className: "notice", role: "alert"},
     h("p", null, h("strong", null, `${theirs.updated_by || "Somebody"} has changed this job meanwhile.`), " Your text is still here, and is not saved yet."),
     h("ul", {className: "versions"},
-      leaves(mergePatch(strip(base), strip(theirs))).map(([pointer, one]) =>
+      leaves(mergePatch(ownFields(base), ownFields(theirs))).map(([pointer, one]) =>
         h("li", {key: pointer, className: "change"},
           h("span", {className: "quiet"}, field(pointer)),
           h("span", null, "theirs: ", h("code", null, value(one))),
@@ -322,7 +354,7 @@ function store(name, base, job) {
   return call("PATCH", `jobs/${name}`, mergePatch(base, job), {headers: {"If-Match": `"${base.version}"`}});
 }
 
-const SHOWN = /^\/(tags|placement|exclude|only|locks|depends_on|missed_run_policy|warn_after|max_silence|name|description|schedule|timezone|config|executor|command|webhook|timeout|retry_policy\/(max_attempts|initial_interval))/;
+const SHOWN = /^\/(tags|placement|exclude|only|locks|depends_on|missed_run_policy|warn_after|max_silence|name|description|schedule|timezone|config|executor|command|webhook|timeout|ping\/(every|grace)|retry_policy\/(max_attempts|initial_interval))/;
 
 export function Editor({name, query, now}) {
   const {data: stored, error: missing} = useApi(name ? `jobs/${name}` : null, {topics: []});
@@ -377,14 +409,16 @@ export function Editor({name, query, now}) {
         },
         h(Field, {label: "Name", value: job.name, required: true, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
         h(Field, {label: "What it is for", value: job.description || "", error: errorOf("description"), onChange: (event) => set("description", event.target.value)}),
-        job.executor ? h(Fragment, null, h(Work, {job, set, setJob, errorOf}), h(Trial, {job})) : h("p", {className: "field quiet"}, "Its work runs elsewhere and reports with pings."),
-        h(Schedule, {job, set, meaning, errorOf, now}),
+        h(WorkChoice, {job, isNew: !name, setJob}),
+        job.executor && h(Fragment, null, h(Work, {job, set, errorOf}), h(Trial, {job})),
+        job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
+        !job.ping?.every && h(Schedule, {job, set, meaning, errorOf, now}),
         h(Limits, {job, set, errorOf}),
         h(Notifiers, {job, set}),
         h(More, {key: base.version, job, set, errorOf}),
         others && h("p", {className: "field problem", role: "alert"}, `Not saved. ${others}`),
         h("div", {className: "actions"},
-          h(Action, {needs: "editor", primary: true, type: "submit", disabled: Boolean(meaning?.error && !job.depends_on)}, "Save"),
+          h(Action, {needs: "editor", primary: true, type: "submit", disabled: Boolean(meaning?.error && !job.depends_on && !job.ping?.every)}, "Save"),
           h("a", {className: "button", href: name ? `#/jobs/${name}` : "#/jobs", onClick: () => forgetDraft(place)}, "Leave without saving"),
         ),
       ),

@@ -8,6 +8,7 @@ import {yaml} from "../yaml.js";
 import {Field} from "../parts/form.js";
 import {Change} from "../parts/table.js";
 import {Action, Button, Check, explain, Mark} from "../parts/parts.js";
+import {wholeUrl} from "../parts/ping.js";
 
 const SHOWN = 50;
 
@@ -44,7 +45,7 @@ const counted = (items, isDone) =>
     .join(", ");
 
 function Item({item, isDone}) {
-  const {list, json, result, problem} = item;
+  const {list, json, result, problem, ping_url: url, warnings = []} = item;
   const place = list === "jobs" ? "#/jobs" : `#/settings/${list}`;
   return h("li", null,
     h("p", null,
@@ -53,6 +54,8 @@ function Item({item, isDone}) {
       h("span", {className: "quiet"}, ` ${list === "jobs" ? "" : `(${list.slice(0, -1)}) `}${RESULTS[result][stage(isDone)][0]}`),
     ),
     problem && h("p", {className: "problem"}, isRaced(item) ? "Somebody has changed it since the comparison." : explain(problem)),
+    warnings.map((warning) => h("p", {key: warning, className: "quiet"}, `Note: ${warning}.`)),
+    isDone && url && h("p", null, "Give its sender the new ping URL: ", h("code", null, wholeUrl(url))),
     !isDone && result === "replaced" && h(Differences, {item}),
     !isDone && result === "created" && h("details", null, h("summary", null, "With these values"), h("pre", {className: "code"}, yaml(asFile(JSON.parse(toJson(json)))))),
   );

@@ -1,12 +1,14 @@
 // One job: how it goes, every time it was due, what it does, and what was changed.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {may, useApi} from "../api.js";
-import {after, capital, count, duration, editable, exactly, field, hasSchedule, kind, parentsOf, placement, plain, readTime, result, trouble, value, when, zoneName} from "../words.js";
+import {after, capital, count, duration, editable, exactly, field, hasSchedule, healthMark, healthWords, kind, parentsOf, placement, plain, readTime, result, value, when, zoneName} from "../words.js";
 import {Durations} from "../parts/charts.js";
 import {Change} from "../parts/table.js";
 import {act, Action, Button, cancel, Check, Confirm, disable, enable, JobLink, joined, Mark, NextTimes, runNow, say, Title, Waiting} from "../parts/parts.js";
 import {Backfills} from "../parts/backfills.js";
-import {PauseDialog, pauseOf, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
+import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
+import {PingUrl} from "../parts/ping.js";
+import {Join} from "../parts/round.js";
 
 const LIMIT = 100; // runs that the view knows
 const ROWS = 12; // before "Show more"
@@ -161,6 +163,8 @@ const OVERLAP = {
 };
 const MISSED = {execute_one: "The latest missed time is run later", execute_all: "All missed times are run later", ignore: "It is left out"};
 
+const AFTER_LAST = {disable: "It is disabled", delete: "It is deleted", delete_on_success: "It is deleted if that run succeeded"};
+
 const Parents = ({job}) =>
   joined(parentsOf(job).map(({name, end}) => h(Fragment, null, h(JobLink, {name}), end)), job.depends_match === "any" ? " or " : " and ");
 
@@ -182,13 +186,15 @@ function settings(job) {
   return [
     main && [executor === "http" ? "Web request" : "Command", code(main)],
     executor && !main && ["What runs", executor],
-    job.ping && ["Runs elsewhere and reports to", code(job.ping_url || "an address that this sign-in does not show")],
+    job.ping && ["Runs elsewhere and reports to", h(PingUrl, {job})],
+    job.ping && ["A ping may be late by", job.ping.grace],
     ...options.map(([name, one]) => [name, code(value(one))]),
     job.placement && ["Runs on", placement(job.placement)],
     job.timeout && ["Timeout", job.timeout],
     retry && ["Attempts", retry.max_attempts === 1 ? "1, no further try" : `${retry.max_attempts}, the second ${retry.initial_interval} after the first`],
     job.concurrency && ["If the previous run is still running", OVERLAP[job.concurrency]],
     job.missed_run_policy && ["If nobody could run it", MISSED[job.missed_run_policy]],
+    job.after_last && ["After its last run", AFTER_LAST[job.after_last]],
     ["Labels", Object.entries(job.tags).map((tag) => tag.join("=")).join(", ") || "none"],
     job.depends_on?.length > 0 && ["Runs after", h(Parents, {job})],
     ...Object.entries(SHARED).map(([name, [list, text]]) => job[name]?.length > 0 && [text, links(list, job[name])]),
@@ -242,7 +248,7 @@ function Versions({job, versions, now, asked}) {
 }
 
 function Upcoming({job, now}) {
-  const {data} = useApi(`jobs/${job.name}/upcoming?count=5`, {topics: ["job"]});
+  const {data} = useApi(`jobs/${job.name}/upcoming?count=5`, {topics: ["job", "cluster", "run"]});
   const schedule = [].concat(job.schedule || []).join(", ");
   if (!hasSchedule(job)) return h("section", null, h("h2", null, "Next run"), h("p", {className: "quiet"}, `${capital(after(job) || "only when triggered")}.`));
   return h("section", null,
@@ -253,31 +259,35 @@ function Upcoming({job, now}) {
   );
 }
 
-const DISABLED = {
-  ended: "It has had its last time.",
-  max_runs: "It has had all its runs.",
-  failures: "It was disabled after too many failures.",
-  quarantined: "Nothing starts it until you enable it.",
-};
+function times(job) {
+  if (job.ping?.every) return `Expects a ping ${job.ping.every} after the last one. `;
+  if (!hasSchedule(job)) return !after(job) && "Runs only when triggered. ";
+  return job.schedule_description && `${job.ping ? "Expects a ping" : "Runs"} ${job.schedule_description}, ${zoneName(job.timezone)}. `;
+}
+
+const STOPPED = {ended: "It has had its last time. ", max_runs: "It has had all its runs. ", quarantined: "Nothing starts it until you enable it. "};
 
 function Lead({job, pause, now}) {
-  const needs = job.attention;
-  const schedule = job.schedule_description;
+  const {health} = job;
   return h(Fragment, null,
-    needs && h(Fragment, null, h(Mark, {of: {failing: "bad", missed: "miss", slow: "slow", quarantined: "bad"}[needs.kind]}), h("strong", null, `${capital(trouble(needs, now))}. `)),
-    !job.enabled && h("strong", null, `${DISABLED[job.disabled_reason] || "It is disabled."} `),
-    pause && h("strong", null, `It is paused ${pauseTerms(pause, now)}. `),
-    job.held && h("strong", null, `${job.held}. `),
+    h(Mark, {of: healthMark(health)}),
+    h("strong", null, `${health.state === "ok" ? "OK" : capital(healthWords(health))}. `),
+    job.held && health.state !== "held" && h("strong", null, `${job.held}. `),
+    pause && `The pause lasts ${pauseTerms(pause, now)}. `,
+    !job.enabled && STOPPED[job.disabled_reason],
     after(job) && h(Fragment, null, "Runs after ", h(Parents, {job}), ". "),
-    hasSchedule(job) ? schedule && `Runs ${schedule}, ${zoneName(job.timezone)}. ` : !after(job) && "Runs only when triggered. ",
+    times(job),
     job.description,
   );
 }
 
-/** What the newest bad run wrote last: often the whole answer. */
-function LastError({needs}) {
-  if (!needs?.last_error) return null;
-  return h("p", {className: "last"}, plain(needs.last_error), " ", h("a", {href: `#/runs/${needs.execution.id}`}, "See output"));
+/** Where to look: the parent that failed, or the run with what it wrote last, which is often the whole answer. */
+function Evidence({job: {health, attention}}) {
+  if (health.parent) return h("p", {className: "evidence"}, "See ", h(JobLink, {name: health.parent}));
+  const run = attention?.execution;
+  if (!run) return null;
+  const line = attention.last_error;
+  return h("p", {className: line ? "last" : "evidence"}, line && `${plain(line)} `, h("a", {href: `#/runs/${run.id}`}, "See the run"));
 }
 
 /** Runs that have not ended. They are asked for by themselves, because skipped runs can push them out of the newest ones. */
@@ -297,7 +307,7 @@ function OpenRuns({name, status, now}) {
 
 function Head({job, now}) {
   const {name} = job;
-  const pause = pauseOf(job, usePauses());
+  const pause = usePauses().find((one) => one.id === job.health.pause);
   const [isPausing, setPausing] = useState(false);
   const [isLeaving, setLeaving] = useState(false);
   const [isEnding, setEnding] = useState(false);
@@ -314,7 +324,7 @@ function Head({job, now}) {
     h(Action, {needs: "editor", onClick: () => setLeaving(true)}, "Delete"),
   );
   return h(Fragment, null,
-    h(Title, {actions, lead: h(Lead, {job, pause, now}), below: h(LastError, {needs: job.attention})}, name),
+    h(Title, {actions, lead: h(Lead, {job, pause, now}), below: h(Evidence, {job})}, name),
     isPausing && h(PauseDialog, {which: {jobs: [name]}, onClose: () => setPausing(false)}),
     isLeaving &&
       h(Confirm, {title: `Delete ${name}?`, action: `Delete ${name}`, onConfirm: remove, onClose: () => setLeaving(false)},
@@ -329,7 +339,7 @@ function Head({job, now}) {
 }
 
 export function Job({name, query, now}) {
-  const {data: job, error} = useApi(`jobs/${name}?overview=true`);
+  const {data: job, error} = useApi(`jobs/${name}?overview=true`, {topics: ["job", "run", "cluster"]});
   const runs = useApi(`jobs/${name}/executions?limit=${LIMIT}`).data?.executions;
   const versions = useApi(`jobs/${name}/versions`, {topics: ["job"]}).data?.versions || [];
   const missed = useApi(`jobs/${name}/missed?limit=${LIMIT}`).data?.missed || [];
@@ -339,6 +349,7 @@ export function Job({name, query, now}) {
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
     h(Head, {job, now}),
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, now})),
+    h(Join, {join: job.join, now}),
     h(Backfills, {name, now}),
     runs.length > 2 && h(Durations, {runs, typical: job.typical_ms}),
     h("div", {className: "sides"},

@@ -1,18 +1,20 @@
 // All jobs: find one, see how each goes, and change many at once.
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, may, useApi} from "../api.js";
-import {after, coming, count, distance, hasSchedule, kind, result, trouble, when} from "../words.js";
+import {after, coming, count, distance, hasSchedule, result, when} from "../words.js";
 import {Bulk} from "../parts/bulk.js";
 import {Strip} from "../parts/charts.js";
-import {Action, Button, explain, Mark, say, useRested, Waiting} from "../parts/parts.js";
-import {PauseDialog, PauseNotices, pauseOf, usePauses} from "../parts/pauses.js";
+import {Health} from "../parts/health.js";
+import {Action, Button, explain, say, useRested, Waiting} from "../parts/parts.js";
+import {PauseDialog, PauseNotices, usePauses} from "../parts/pauses.js";
 
 const MOST = 1000; // rows that the API gives at once
 const STATES = [
   ["all", "All"],
   ["attention", "Need attention"],
   ["running", "Running"],
-  ["paused", "Disabled"],
+  ["paused", "Paused"],
+  ["disabled", "Disabled"],
 ];
 const RESULTS = [
   ["", "any"],
@@ -25,7 +27,7 @@ const ALL = {q: "", state: "all", last_status: "", tag: ""};
 
 const readTag = (tag) => [tag.slice(0, tag.indexOf("=")), tag.slice(tag.indexOf("=") + 1)];
 
-/** The filter as parameters of a request or of the page's address. */
+/** The filter as parameters of the page's address. */
 function parameters(filter) {
   const all = new URLSearchParams();
   const [key, value] = readTag(filter.tag);
@@ -36,6 +38,9 @@ function parameters(filter) {
   return all;
 }
 
+/** The same for a request. Its `state=paused` means disabled jobs, so the page asks by health. */
+const request = (address) => address.replace(/(^|&)state=(?=paused|disabled)/, "$1health=");
+
 function readFilter(query) {
   const [key, value] = [...query].find(([name]) => name.startsWith("tag.")) || [];
   const given = Object.fromEntries(["q", "state", "last_status"].map((name) => [name, query.get(name) || ALL[name]]));
@@ -45,36 +50,35 @@ function readFilter(query) {
 const WAITS = {ended: "has ended", max_runs: "has had all its runs", failures: "disabled after its failures", quarantined: "quarantined"};
 
 function nextRun(job, now) {
-  if (job.held) return "held: its schedule cannot be read";
-  if (!job.enabled) return WAITS[job.disabled_reason] || "disabled";
+  if (job.held) return "its schedule cannot be read";
+  if (!job.enabled) return WAITS[job.disabled_reason] || "once it is enabled";
   const next = job.next_run && Date.parse(job.next_run);
-  if (next) return h(Fragment, null, when(next, now), h("span", {className: "quiet"}, ` ${coming(next, now)}`));
-  if (job.isPaused) return "paused";
+  if (next) return h("span", {className: "whole"}, when(next, now), h("span", {className: "quiet"}, ` ${coming(next, now)}`));
+  if (job.health.state === "paused") return "after the pause";
   return after(job) || (hasSchedule(job) ? "no further time" : "only when triggered");
 }
 
-function state(job, now) {
-  const [newest] = job.recent;
-  if (job.isPaused && job.enabled) return ["off", "paused"];
-  if (job.attention) return [{failing: "bad", missed: "miss", slow: "slow", quarantined: "bad"}[job.attention.kind], trouble(job.attention, now)];
-  if (!newest) return ["off", "has not run yet"];
-  const ago = newest.status === "running" || newest.status === "pending" ? "" : ` ${distance(Date.parse(newest.scheduled_time), now)}`;
-  return [kind(newest), result(newest, now) + ago];
+/** The newest run, beside a health that has no reason. */
+function newest({recent: [run]}, now) {
+  if (!run) return "has not run yet";
+  const ago = run.status === "running" || run.status === "pending" ? "" : ` ${distance(Date.parse(run.scheduled_time), now)}`;
+  return result(run, now) + ago;
 }
 
 function Row({job, now, chosen, onChoose}) {
-  const [mark, said] = state(job, now);
-  return h("tr", {className: job.enabled ? undefined : "resting"},
+  const {health} = job;
+  return h("tr", {className: ["disabled", "paused"].includes(health.state) ? "resting" : undefined},
     may("operator") &&
       h("td", {className: "pick"}, h("input", {type: "checkbox", checked: chosen, onChange: onChoose, "aria-label": `Choose ${job.name}`})),
     h("th", {scope: "row"}, h("a", {href: `#/jobs/${job.name}`}, job.name), job.tags.team && h("span", {className: "tag"}, job.tags.team)),
     h("td", {className: "recent"}, h(Strip, {runs: job.recent})),
-    h("td", {className: "result"}, h(Mark, {of: mark}), said),
+    h("td", {className: "result"}, h(Health, {health}), health.state === "ok" && h("span", {className: "quiet"}, `, ${newest(job, now)}`)),
     h("td", {className: "next"}, nextRun(job, now)),
   );
 }
 
 function Filters({filter, setFilter, data, search}) {
+  const counts = data.counts ? {...data.counts, paused: data.counts.health.paused, disabled: data.counts.health.disabled} : {};
   const set = (name) => (event) => setFilter({...filter, [name]: event.target.value});
   return h("form", {className: "filters", role: "search", onSubmit: (event) => event.preventDefault()},
     h("label", {className: "search"},
@@ -86,7 +90,7 @@ function Filters({filter, setFilter, data, search}) {
       STATES.map(([value, text]) =>
         h("label", {key: value},
           h("input", {type: "radio", name: "state", value, checked: filter.state === value, onChange: set("state")}),
-          h("span", null, text, " ", h("b", null, data.counts?.[value])),
+          h("span", null, text, " ", h("b", null, counts[value])),
         ),
       ),
     ),
@@ -117,7 +121,7 @@ function Table({jobs, chosen, setChosen, now}) {
     h("thead", null,
       h("tr", null,
         may("operator") && h("td", null, h("input", {type: "checkbox", checked: jobs.every((job) => chosen.has(job.id)), onChange: chooseAll, "aria-label": "Choose all that are shown"})),
-        ["Job", "Last 20 runs", "Now", "Next run"].map((name) => h("th", {key: name, scope: "col"}, name)),
+        ["Job", "Last 20 runs", "Health", "Next run"].map((name) => h("th", {key: name, scope: "col"}, name)),
       ),
     ),
     h("tbody", null, jobs.map((job) => h(Row, {key: job.id, job, now, chosen: chosen.has(job.id), onChoose: choose(job.id)}))),
@@ -131,8 +135,8 @@ export function Jobs({query, now}) {
   const [isPausing, setPausing] = useState(false);
   const search = useRef(null);
   const asked = useRested(parameters(filter).toString());
-  const path = (rows) => `jobs?overview=true&limit=${rows}${asked && `&${asked}`}`;
-  const {data, error} = useApi(path(limit));
+  const path = (rows) => `jobs?overview=true&limit=${rows}${asked && `&${request(asked)}`}`;
+  const {data, error} = useApi(path(limit), {topics: ["job", "run", "cluster"]}); // pauses are events of the cluster
   const pauses = usePauses();
   const isReady = Boolean(data);
   const find = query.has("find");
@@ -161,7 +165,7 @@ export function Jobs({query, now}) {
     h(Filters, {filter, setFilter, data, search}),
     chosen.size > 0 && h(Bulk, {jobs: shown, hidden: chosen.size - shown.length, more, onClear: () => setChosen(new Set())}),
     data.jobs.length > 0
-      ? h(Table, {jobs: data.jobs.map((job) => ({...job, isPaused: Boolean(pauseOf(job, pauses))})), chosen, setChosen, now})
+      ? h(Table, {jobs: data.jobs, chosen, setChosen, now})
       : h("p", {className: "quiet"}, "No job matches. ", h("button", {type: "button", onClick: () => setFilter(ALL)}, "Show all jobs")),
     data.next_cursor &&
       h("p", {className: "further"},

@@ -1,33 +1,23 @@
 // Locks: how many runs may use the same thing at once.
-import {Fragment, h} from "../h.js";
+import {h} from "../h.js";
 import {useApi} from "../api.js";
 import {count} from "../words.js";
 import {changed, DocumentForm, Field} from "../parts/form.js";
 import {List, LISTED} from "../parts/lists.js";
+import {RunLinks} from "../parts/parts.js";
 
-const SHOWN = 5; // holders with their names, each of which takes a request
-
-const Holder = ({id}) => h("a", {href: `#/runs/${id}`}, useApi(`executions/${id}`, {topics: []}).data?.job_name || "a run");
-
-function Holders({lock}) {
-  const holders = lock.holders || [];
-  if (holders.length === 0) return "nobody";
-  return h(Fragment, null,
-    holders.slice(0, SHOWN).map((id, i) => h(Fragment, {key: id}, i > 0 && ", ", h(Holder, {id}))),
-    holders.length > SHOWN && ` and ${holders.length - SHOWN} more`,
-  );
-}
+const runs = (ids = []) => (ids.length > 0 ? h(RunLinks, {ids}) : "nobody");
 
 export const Locks = ({now}) =>
   h(List, {
     list: "locks",
     noun: "lock",
-    lead: "Runs of jobs that name a lock wait until it is free. A lock that is not in this list allows one run at a time.",
+    lead: "Runs of jobs that name a lock wait until it is free. A lock allows one run at a time, unless you give it another number.",
     answer: useApi(`locks?limit=${LISTED}`, {topics: ["run"]}),
-    columns: ["Lock", "Allows", "Held by", "Changed"],
+    columns: ["Lock", "Allows", "Held by", "Waiting", "Changed"],
     toRow: (lock) => ({
       key: lock.name,
-      cells: [h("a", {href: `#/settings/locks/${encodeURIComponent(lock.name)}`}, lock.name), count(lock.capacity, "run"), h(Holders, {lock}), changed(lock, now)],
+      cells: [h("a", {href: `#/settings/locks/${encodeURIComponent(lock.name)}`}, lock.name), count(lock.capacity, "run"), runs(lock.holders), runs(lock.waiters), lock.updated_at ? changed(lock, now) : ""],
     }),
   });
 

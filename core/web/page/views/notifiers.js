@@ -5,6 +5,7 @@ import {kind, result, when} from "../words.js";
 import {labelLines, readLabels} from "../document.js";
 import {filled, notifierType, receiver, TYPES} from "../notifier-types.js";
 import {Choice, DocumentForm, Field, Lines, Options} from "../parts/form.js";
+import {Health} from "../parts/health.js";
 import {List, LISTED} from "../parts/lists.js";
 import {act, Action, Check, Mark, say} from "../parts/parts.js";
 
@@ -14,6 +15,7 @@ const EVENTS = [
   ["missed", "is missed", "missed runs"],
   ["running_too_long", "runs too long", "long runs"],
   ["silent", "has no success for too long", "silence"],
+  ["held", "cannot be scheduled or placed", "held jobs"],
 ];
 const SHARED = "Who knows it can write there. ${file:/etc/chronos/NAME} reads it from a file, which all nodes need.";
 // Members of the config with a field of their own: label, help, whether it may be empty.
@@ -32,7 +34,7 @@ const FIELDS = {
   shell: [["command", "Command", "It runs on one of the nodes. $CHRONOS_EVENT_SUBJECT has the message."]],
 };
 
-const tells = ({on}) => (on.length === EVENTS.length ? "everything" : EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", "));
+const tells = ({on}) => (EVENTS.every(([event]) => on.includes(event)) ? "everything" : EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", "));
 const toRun = (run) => ({href: `#/runs/${run.id}`, text: "See what became of it"});
 const test = (name) => act("POST", `notifiers/${encodeURIComponent(name)}/test`, undefined, (run) => say(`A sample is on its way, by ${name} as it is saved.`, toRun(run)));
 const Test = ({name, ...rest}) => h(Action, {needs: "editor", everywhere: true, onClick: () => test(name), ...rest}, "Send a sample");
@@ -43,11 +45,12 @@ export const Notifiers = () =>
     noun: "notifier",
     lead: "A notifier sends a message when a job fails, recovers, is missed or takes too long.",
     answer: useApi(`notifiers?limit=${LISTED}`, {topics: []}),
-    columns: ["Notifier", "Sends", "Notifies of", "Jobs", ""],
+    columns: ["Notifier", "Health", "Sends", "Notifies of", "Jobs", ""],
     toRow: (one) => ({
       key: one.name,
       cells: [
         h("a", {href: `#/settings/notifiers/${encodeURIComponent(one.name)}`}, one.name),
+        h(Health, {health: one.health}),
         receiver(one),
         tells(one),
         labelLines(one.tags).join(", ") || "all",
@@ -95,15 +98,22 @@ function Messages({name, now}) {
   );
 }
 
+function State({name, now}) {
+  const health = useApi(`notifiers/${encodeURIComponent(name)}`, {topics: []}).data?.health;
+  if (!health || health.state === "ok") return null;
+  return h(Fragment, null, h(Health, {health}), health.since && `. Since ${when(Date.parse(health.since), now)}.`);
+}
+
 export const Notifier = ({name, now}) =>
   h(Fragment, null,
     h(DocumentForm, {
       list: "notifiers",
       noun: "notifier",
       name,
-      fresh: {name: "", description: "", executor: "http", config: TYPES.slack.config, on: EVENTS.map(([event]) => event), tags: {}, repeat: false},
+      lead: name && h(State, {name, now}),
+      fresh: {name: "", description: "", executor: "http", config: TYPES.slack.config, on: EVENTS.map(([event]) => event), tags: {}, repeat: false, output: false},
       toDraft: (one) => ({...one, labels: labelLines(one.tags)}),
-      toBody: ({labels, config, description, executor, on, repeat, group_wait}) => ({description, executor, config: filled(config), on, tags: readLabels(labels), repeat, group_wait}),
+      toBody: ({labels, config, description, executor, on, repeat, output, group_wait}) => ({description, executor, config: filled(config), on, tags: readLabels(labels), repeat, output: output || undefined, group_wait}),
       losing: ["Messages that are not sent yet are cancelled.", "While a job names it, it is not deleted."],
       actions: h(Test, {name}),
       children: ({draft, set, errorOf}) => {
@@ -116,6 +126,7 @@ export const Notifier = ({name, now}) =>
           ),
           h(Lines, {label: "Only for jobs with these labels, one a line", help: "Empty: for all jobs. A job can also choose it itself.", placeholder: "team=backend", value: draft.labels, error: errorOf("tags"), onChange: (labels) => set({labels})}),
           h(Check, {text: "Tell each failure, not only the first in a row", checked: draft.repeat, onChange: (repeat) => set({repeat})}),
+          h(Check, {text: "Send the last lines of the output, too", checked: Boolean(draft.output), onChange: (output) => set({output})}),
         );
       },
     }),

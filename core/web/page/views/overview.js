@@ -1,85 +1,98 @@
 // Is anything wrong, what, and what can I do about it?
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {isLost, may, useApi, useServer} from "../api.js";
-import {about, capital, clock, coming, count, day, isAway, kind, placement, plain, result, trouble, when} from "../words.js";
+import {about, capital, clock, coming, count, day, healthMark, healthWords, isAway, kind, placement, plain, result, when} from "../words.js";
 import {Timeline} from "../parts/charts.js";
-import {Action, Button, disable, enable, Mark, runNow, Waiting} from "../parts/parts.js";
-import {isForAll, PauseNotices, usePauses} from "../parts/pauses.js";
+import {countProblems, PROBLEMS} from "../parts/health.js";
+import {Action, Button, disable, enable, JobLink, joined, Mark, runNow, Waiting} from "../parts/parts.js";
+import {PauseNotices, usePauses} from "../parts/pauses.js";
 import {reserve} from "./cluster.js";
 import {FirstStart} from "./first.js";
 
 const DAY = 24 * 3600000;
 const FIRST = 10; // rows before "Show all"
-const LISTED = 100; // jobs that one answer has at most
-const MARKS = {failing: "bad", missed: "miss", slow: "slow", quarantined: "bad"};
 
 const down = (nodes) => `${nodes.length === 1 ? nodes[0].id : `${nodes.length} nodes`} cannot be reached`;
 
-function headline(n, gone, pauses, counts) {
-  if (n === 0 && gone.length > 0) return down(gone);
-  if (n === 0 && pauses.length > 0) return pauses.some(isForAll) ? "All jobs are paused" : "No job needs attention";
-  if (n === 0) return counts.enabled > 0 ? "Everything runs as planned" : "All jobs are disabled";
-  return n === 1 ? "1 job needs attention" : `${n.toLocaleString("en-GB")} jobs need attention`;
+const mute = (notifiers) => `${notifiers.length === 1 ? `The notifier ${notifiers[0].name}` : `${notifiers.length} notifiers`} cannot deliver`;
+const are = (n, state) => `${n.toLocaleString("en-GB")} ${n === 1 ? "is" : "are"} ${state}`;
+
+/** `counts`: jobs by health. */
+function headline(counts, gone, notifiers) {
+  const n = countProblems(counts);
+  if (n > 0) return `${count(n, "job")} ${n === 1 ? "needs" : "need"} attention`;
+  if (gone.length > 0) return down(gone);
+  if (notifiers.length > 0) return mute(notifiers);
+  if (counts.ok) return counts.paused ? "No job needs attention" : "Everything runs as planned";
+  return `All jobs are ${["paused", "disabled"].filter((state) => counts[state]).join(" or ")}`;
 }
 
-function summary(items, total, counts, gone, pauses) {
-  const kinds = [
-    ["failing", "failed", "failed"],
-    ["missed", "was missed", "were missed"],
-    ["slow", "runs far too long", "run far too long"],
-    ["quarantined", "is quarantined", "are quarantined"],
-  ]
-    .map(([which, one, many]) => [items.filter((item) => item.kind === which).length, one, many])
-    .filter(([n]) => n)
-    .map(([n, one, many]) => `${n} ${n === 1 ? one : many}`);
-  const stopped = items.filter((item) => item.kind === "quarantined").length;
-  const rest = Math.max(0, counts.enabled + stopped - total);
-  const disabled = counts.jobs - counts.enabled - stopped;
-  const others = rest === 0 || pauses.length > 0 ? "" : items.length ? (rest === 1 ? " The other one runs as planned." : ` The other ${rest} run as planned.`) : `${count(rest, "job")} ${rest === 1 ? "runs" : "run"} on schedule.`;
+function summary(counts, gone, notifiers) {
+  const problems = PROBLEMS.filter((state) => counts[state]).map((state) => are(counts[state], state)).join(", ");
+  const {ok = 0} = counts;
+  const resting = ["paused", "disabled"].filter((state) => counts[state]);
+  const sentences = [
+    problems,
+    problems && gone.length > 0 && down(gone),
+    (problems || gone.length > 0) && notifiers.length > 0 && mute(notifiers),
+    ok > 0 && `${count(ok, problems ? "other job" : "job")} ${ok === 1 ? "runs" : "run"} as planned`,
+    ...resting.map((state) => h("a", {href: `#/jobs?state=${state}`}, are(counts[state], state))),
+  ];
+  return h(Fragment, null, joined(sentences.filter(Boolean), ". "), ".");
+}
+
+function Details({item, now}) {
+  const {job_name: name, changed_before: change, running_again: again} = item;
+  const since = Date.parse(item.since);
+  const next = item.next_run && Date.parse(item.next_run);
   return h(Fragment, null,
-    items.length > 0 && total === items.length && `${kinds.join(", ")}.`,
-    items.length > 0 && gone.length > 0 && ` ${down(gone)}.`,
-    others,
-    disabled > 0 && " ",
-    disabled > 0 && h("a", {href: "#/jobs?state=paused"}, `${disabled} ${disabled === 1 ? "is" : "are"} disabled`),
-    disabled > 0 && ".",
+    again && h("p", {className: "more"}, h("a", {href: `#/runs/${again}`}, "It runs again now")),
+    item.placement?.tags && h("p", {className: "more"}, `It asks for ${placement(item.placement)}. `, h("a", {href: "#/cluster"}, "See the nodes")),
+    item.kind === "quarantined" && h("p", {className: "more"}, `${capital(item.quarantined.detail)}. Nothing starts the job until you enable it.`),
+    change &&
+      h("p", {className: "more"},
+        `It first failed ${about(since - Date.parse(change.updated_at))} after ${change.updated_by || "somebody"} changed it. `,
+        h("a", {href: `#/jobs/${name}?versions`}, "See the change"),
+      ),
+    next && h("p", {className: "more"}, `Next run ${when(next, now)}, ${coming(next, now)}`),
   );
 }
 
-function Missed({item, now}) {
-  if (item.detail !== "no_node") return h("p", {className: "more"}, "No leader decided about it in time.");
-  return h("p", {className: "more"}, `It asks for ${placement(item.placement)}. No node had that ${when(Date.parse(item.since), now)}. `, h("a", {href: "#/cluster"}, "See the nodes"));
-}
+const Since = ({time, now}) => time && h("p", {className: "more"}, `Since ${when(Date.parse(time), now)}`);
 
-function Trouble({item, now}) {
-  const {job_name: name, execution: run, changed_before: change} = item;
-  const since = Date.parse(item.since);
-  const next = item.next_run && Date.parse(item.next_run);
+/** `blocked`: the jobs below it that did not run. */
+function Trouble({item, blocked, now}) {
+  const {job_name: name, health} = item;
+  const {state, execution} = health;
+  const isQuarantined = item.kind === "quarantined";
   return h("li", {className: "trouble"},
     h("div", null,
-      h("h3", null, h(Mark, {of: MARKS[item.kind]}), h("a", {href: `#/jobs/${name}`}, name)),
-      h("p", {className: "why"},
-        trouble(item, now),
-        item.running_again && item.kind !== "slow" && h(Fragment, null, ". ", h("a", {href: `#/runs/${item.running_again}`}, "It runs again now")),
-      ),
+      h("h3", null, h(Mark, {of: healthMark(health)}), h(JobLink, {name})),
+      h("p", {className: "why"}, healthWords(health)),
       item.last_error && h("p", {className: "last"}, plain(item.last_error)),
-      item.kind === "missed" && h(Missed, {item, now}),
-      item.kind === "quarantined" && h("p", {className: "more"}, `${capital(item.quarantined.detail)}. Nothing starts the job until you enable it.`),
-      change &&
-        h("p", {className: "more"},
-          `First failed ${when(since, now)}, ${about(since - Date.parse(change.updated_at))} after ${change.updated_by || "somebody"} changed it. `,
-          h("a", {href: `#/jobs/${name}?versions`}, "See the change"),
-        ),
-      item.kind === "missed" && may("operator") && h("p", {className: "more"}, h("a", {href: `#/jobs/${name}/backfill?from=${item.since}`}, "Run the missed times")),
-      next && h("p", {className: "more"}, `Next run ${when(next, now)}, ${coming(next, now)}`),
+      h(Since, {time: health.since, now}),
+      h(Details, {item, now}),
+      state === "missed" && health.since && may("operator") && h("p", {className: "more"}, h("a", {href: `#/jobs/${name}/backfill?from=${health.since}`}, "Run the missed times")),
+      blocked.length > 0 && h("p", {className: "blocked"}, h(Mark, {of: "miss"}), "It blocks ", joined(blocked.map((one) => h(JobLink, {name: one.job_name})))),
     ),
     h("div", {className: "actions"},
-      !["slow", "quarantined"].includes(item.kind) && h(Action, {onClick: () => runNow(name), "aria-label": `Run now: ${name}`}, "Run now"),
-      run?.started_at && h("a", {className: "button", href: `#/runs/${run.id}`, "aria-label": `See output of ${name}`}, "See output"),
-      item.kind === "quarantined"
-        ? h(Action, {onClick: () => enable(name), "aria-label": `Enable ${name}`}, "Enable")
-        : h(Action, {onClick: () => disable(name), "aria-label": `Disable ${name}`}, "Disable"),
+      ["failing", "missed", "silent"].includes(state) && !isQuarantined && h(Action, {onClick: () => runNow(name), "aria-label": `Run now: ${name}`}, "Run now"),
+      execution && h("a", {className: "button", href: `#/runs/${execution}`, "aria-label": `See the run of ${name}`}, "See the run"),
+      isQuarantined && h(Action, {onClick: () => enable(name), "aria-label": `Enable ${name}`}, "Enable"),
+      !isQuarantined && h(Action, {onClick: () => disable(name), "aria-label": `Disable ${name}`}, "Disable"),
     ),
+  );
+}
+
+function Mute({notifier: {name, health}, now}) {
+  const href = `#/settings/notifiers/${encodeURIComponent(name)}`;
+  return h("li", {className: "trouble"},
+    h("div", null,
+      h("h3", null, h(Mark, {of: "bad"}), h("a", {href}, `Notifier ${name}`)),
+      h("p", null, healthWords(health)),
+      h(Since, {time: health.since, now}),
+    ),
+    h("div", {className: "actions"}, h("a", {className: "button", href, "aria-label": `See the messages of ${name}`}, "See its messages")),
   );
 }
 
@@ -94,16 +107,26 @@ const Gone = ({gone, nodes}) =>
     h("div", {className: "actions"}, h("a", {className: "button", href: "#/cluster"}, "See the nodes")),
   );
 
-function Troubles({items, total, gone, nodes, now}) {
+/** A blocked job stands under the parent that failed, if that has a row. */
+function rowsOf(items) {
+  const parents = new Set(items.filter(({health}) => !health.parent).map((item) => item.job_name));
+  const below = (name) => (parents.has(name) ? items.filter(({health}) => health.parent === name) : []);
+  return items.filter(({health}) => !parents.has(health.parent)).map((item) => ({key: item.job_id, item, blocked: below(item.job_name)}));
+}
+
+function Troubles({items, total, gone, nodes, notifiers, now}) {
   const [all, setAll] = useState(false);
+  const rows = rowsOf(items);
+  const isCut = rows.length > FIRST && !all;
   return h("section", null,
     h("h2", {className: "hidden"}, "Needs attention"),
     h("ul", {className: "troubles"},
       gone.length > 0 && h(Gone, {gone, nodes}),
-      items.slice(0, all ? undefined : FIRST).map((item) => h(Trouble, {key: item.job_name, item, now})),
+      notifiers.map((notifier) => h(Mute, {key: notifier.name, notifier, now})),
+      rows.slice(0, all ? undefined : FIRST).map((row) => h(Trouble, {...row, now})),
     ),
-    items.length > FIRST && !all && h("p", {className: "further"}, h(Button, {onClick: () => setAll(true)}, `Show all ${items.length}`)),
-    all && total > items.length && h("p", {className: "further"}, h("a", {href: "#/jobs?state=attention"}, `All ${total} are in the list of jobs`)),
+    isCut && h("p", {className: "further"}, h(Button, {onClick: () => setAll(true)}, `Show ${rows.length - FIRST} more`)),
+    !isCut && total > items.length && h("p", {className: "further"}, h("a", {href: "#/jobs?state=attention"}, `All ${total} are in the list of jobs`)),
   );
 }
 
@@ -134,7 +157,7 @@ function Within({start, step, now}) {
   );
 }
 
-function Running({now}) {
+function Running({items, now}) {
   const runs = useApi("executions?status=running&overview=true&limit=20", {topics: ["run"]}).data?.executions || [];
   return h("section", null,
     h("div", {className: "title"}, h("h2", null, "Running now"), h("a", {href: "#/runs"}, "All runs")),
@@ -148,7 +171,7 @@ function Running({now}) {
               h("a", {href: `#/runs/${run.id}`}, run.job_name),
               usual && !isAway(run)
                 ? h("progress", {
-                    className: elapsed > 3 * usual ? "slow" : undefined,
+                    className: items.some(({health}) => health.state === "slow" && health.execution === run.id) ? "slow" : undefined,
                     max: usual,
                     value: Math.min(elapsed, usual),
                     "aria-label": `${run.job_name}: part of its usual time`,
@@ -181,34 +204,34 @@ function Next({now}) {
 }
 
 export function Overview({now}) {
-  const {data, error} = useApi("attention");
+  const {data, error} = useApi("attention", {topics: ["job", "run", "cluster"]});
   const {nodes = []} = useApi("cluster/status", {topics: ["cluster"]}).data || {};
   const pauses = usePauses();
   const [chosen, setChosen] = useState(null);
   const {node} = useServer();
-  const {attention: items = [], counts = {}} = data || {};
-  const total = items.length < LISTED ? items.length : counts.attention;
+  const total = data ? data.counts.attention : 0;
   useEffect(() => {
     document.title = total > 0 ? `(${total}) Chronos` : "Chronos"; // for a tab in the background
     return () => (document.title = "Chronos");
   }, [total]);
   if (!data) return h(Waiting, {what: "the overview", error});
-  if (counts.jobs === 0) return h(FirstStart);
+  if (data.counts.jobs === 0) return h(FirstStart);
+  const {attention: items, counts: {health}, notifiers = []} = data;
   const gone = isLost() ? [] : nodes.filter((one) => !one.reachable && !one.draining);
   return h(Fragment, null,
-    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(total, gone, pauses, counts)),
+    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(health, gone, notifiers)),
     h("p", {className: "lead"},
       isLost()
         ? h(Fragment, null,
             "If the others reach each other, they go on: open this page on one of them. If not, no job starts until a majority is back. Times that pass until then are not lost. ",
             h("a", {href: "#/cluster"}, "See the nodes"),
           )
-        : summary(items, total, counts, gone, pauses),
+        : summary(health, gone, notifiers),
     ),
     h(PauseNotices, {pauses, now}),
     h(Timeline, {now, chosen: chosen?.start, onChoose: (start, step) => setChosen(start && {start, step})}),
     chosen && h(Within, {key: chosen.start, ...chosen, now}),
-    items.length + gone.length > 0 && h(Troubles, {items, total, gone, nodes, now}),
-    h("div", {className: "two"}, h(Running, {now}), h(Next, {now})),
+    items.length + gone.length + notifiers.length > 0 && h(Troubles, {items, total, gone, nodes, notifiers, now}),
+    h("div", {className: "two"}, h(Running, {items, now}), h(Next, {now})),
   );
 }

@@ -3,10 +3,11 @@ import {Fragment, h, memo, useEffect, useRef, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {wholeOutput, useOutput} from "../output.js";
 import {about, clockSeconds, count, distance, duration, isAway, kind, owner, plain, result, sentence, size, when} from "../words.js";
-import {act, Action, Button, cancel, Confirm, copy, disable, download, Mark, runNow, say, sayStarted, Title, Waiting} from "../parts/parts.js";
+import {act, Action, Button, cancel, Confirm, copy, disable, download, joined, Mark, RunLinks, runNow, say, sayStarted, Title, Waiting} from "../parts/parts.js";
+import {Round} from "../parts/round.js";
 import {yaml} from "../yaml.js";
 
-const TRIGGERS = {manual: "Started by hand", backfill: "Backfill for", replay: "Repeated for", dependency: "Started by another job"};
+const TRIGGERS = {manual: "Started by hand", backfill: "Backfill for", replay: "Repeated for", dependency: "Round of"};
 
 /** Where the time went: waiting, each attempt, and the waits between them. */
 function Attempts({run, now}) {
@@ -119,6 +120,9 @@ function facts(run, good, now) {
     [TRIGGERS[run.trigger] || "Due", `${when(due, now)}${isOver ? `, ${distance(due, now)}` : ""}`],
     !["replay", "backfill", "dependency"].includes(run.trigger) && (started || !isOver) && ["Waited", duration(Math.max(0, (started || now) - due))],
     started && (isAway(run) ? ["Started", distance(started, now)] : [isOver ? "Took" : "Running for", duration(Math.max(0, end - started))]),
+    run.parents?.length > 0 && [run.reason === "parent" ? "Skipped because of" : "Started by", h(RunLinks, {ids: run.parents})],
+    run.waits_for && ["Lock", h("a", {href: "#/settings/locks"}, run.waits_for.lock)],
+    run.waits_for?.holders.length > 0 && ["Held by", joined(run.waits_for.holders.map((one) => h("a", {href: `#/runs/${one.execution}`}, one.job)))],
     run.next_attempt_at && ["Next attempt", distance(Date.parse(run.next_attempt_at), now)],
     run.typical_ms && ["Usually", about(run.typical_ms)],
     run.node_id && ["Node", run.node_id],
@@ -141,7 +145,7 @@ function Actions({run, now}) {
   const [plan, setPlan] = useState(null);
   const isLive = run.status === "running" || run.status === "pending";
   return h(Fragment, null,
-    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : h(Action, {primary: true, onClick: () => runNow(run.job_name)}, "Run again"),
+    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : h(Action, {primary: run.reason !== "parent", onClick: () => runNow(run.job_name)}, run.reason === "parent" ? "Run it anyway" : "Run again"),
     !isLive && run.attempts.length > 0 && h(Action, {onClick: () => act("POST", `executions/${run.id}/replay?dry_run=true`, undefined, setPlan)}, "Repeat as it was"),
     h(Action, {onClick: () => disable(run.job_name)}, "Disable the job"),
     plan && h(Repeat, {run, plan, now, onClose: () => setPlan(null)}),
@@ -149,7 +153,10 @@ function Actions({run, now}) {
 }
 
 export function Run({name: id, now}) {
-  const {data: run, error} = useApi(`executions/${id}?overview=true`, {topics: ["run"], id});
+  const [isQueued, setQueued] = useState(false); // the holders of its lock change without an event of this run
+  const {data: run, error} = useApi(`executions/${id}?overview=true`, {topics: ["run"], id: isQueued ? undefined : id});
+  const reasonNow = run?.reason;
+  useEffect(() => setQueued(reasonNow === "lock"), [reasonNow]);
   const {name, href, isNotifier} = owner(run || {job_name: ""});
   const good = useApi(run && !isNotifier && run.status !== "success" ? `jobs/${run.job_id}/executions?status=success&limit=1` : null, {topics: []}).data?.executions[0];
   if (!run) return h(Waiting, {what: "run with this id", error});
@@ -160,6 +167,7 @@ export function Run({name: id, now}) {
     h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, now})}, h(Mark, {of: kind(run)}), title),
     h("dl", {className: "facts"}, facts(run, good, now).map(([term, value]) => h("div", {key: term}, h("dt", null, term), h("dd", null, value)))),
     h(Output, {run}),
+    h(Round, {run, now}),
     run.attempts.length > 1 && h(Attempts, {run, now}),
   );
 }

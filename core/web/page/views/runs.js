@@ -22,7 +22,7 @@ const FIELDS = [
   ["node", "Node", "any"],
   ["before", "Before", "now"],
 ];
-const NONE = {job: "", status: "", node: "", before: ""};
+const NONE = {job: "", status: "", node: "", before: "", round: ""};
 
 const Owner = ({run}) => {
   const {name, href, isNotifier} = owner(run);
@@ -46,7 +46,8 @@ export function Runs({query, now}) {
   const runs = pages.flatMap((page) => page.executions);
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
-    h("h1", null, "Runs"),
+    h("h1", null, filter.round ? "Runs of one round" : "Runs"),
+    filter.round && h("p", {className: "lead"}, h("button", {type: "button", onClick: () => setFilter({...filter, round: ""})}, "Show all rounds")),
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     error?.status === 404 ? h("p", {className: "quiet"}, "No job has this name.") : pages.length === 0 && h(Waiting, {what: "the runs", error}),
     pages.length > 0 && runs.length === 0 && !older && h("p", {className: "quiet"}, "There is no such run."),

@@ -1,0 +1,51 @@
+// Rounds: all runs that one due time or trigger causes, and what a join has of them.
+import {Fragment, h} from "../h.js";
+import {useApi} from "../api.js";
+import {exactly, kind, result} from "../words.js";
+import {JobLink, joined, Mark} from "./parts.js";
+
+const SHOWN = 50; // runs of a round
+
+/** The oldest first, but each run after its parents: runs that one end causes are made at the same time. */
+function inOrder(runs) {
+  const left = new Map([...runs].sort((a, b) => (a.id < b.id ? -1 : 1)).map((run) => [run.id, run]));
+  const take = (id) => {
+    const run = left.get(id);
+    return left.delete(id) ? [...(run.parents || []).flatMap(take), run] : [];
+  };
+  return [...left.keys()].flatMap(take);
+}
+
+/** The runs of a round. A run that causes nothing else has no such list. */
+export function Round({run, now}) {
+  const {data} = useApi(run.round ? `executions?round=${run.round}&limit=${SHOWN}` : null, {topics: ["run"]});
+  if (!data || data.executions.length < 2) return null;
+  const runs = inOrder(data.executions);
+  return h("section", {className: "within"},
+    h("h2", null, "Its round"),
+    h("ul", {className: "lines"},
+      runs.map((one) =>
+        h("li", {key: one.id},
+          h(Mark, {of: kind(one)}),
+          one.id === run.id ? h("strong", null, one.job_name) : h("a", {href: `#/runs/${one.id}`}, one.job_name),
+          h("span", {className: "quiet"}, [result(one, now), one.node_id].filter(Boolean).join(", ")),
+        ),
+      ),
+    ),
+    data.next_cursor && h("p", {className: "further"}, h("a", {href: `#/runs?round=${run.round}`}, "All runs of this round")),
+  );
+}
+
+const End = ({end, now}) => {
+  const text = end.scheduled_time ? `${end.job} of ${exactly(Date.parse(end.scheduled_time), now)}` : end.job;
+  return h(Fragment, null, end.execution ? h("a", {href: `#/runs/${end.execution}`}, text) : text, ` (${result({status: end.status}, now)})`);
+};
+
+/** What a job with several parents has of them, and what it waits for. */
+export const Join = ({join = [], now}) =>
+  join.map(({round, has, waits_for: missing}) =>
+    h("p", {key: round || "", className: "notice going"},
+      h("strong", null, "Waits for ", missing.length > 0 ? joined(missing.map((name) => h(JobLink, {name}))) : "its parents", "."),
+      has.length > 0 && h(Fragment, null, " It has ", joined(has.map((end) => h(End, {end, now}))), "."),
+    ),
+  );
