@@ -220,6 +220,21 @@ groups:
         annotations:
           summary: "The Chronos job {{ $labels.job_name }} has failed {{ $value }} times in a row"
 
+      - alert: ChronosJobStopped
+        expr: max by (job, job_name, health) (chronos_job_health{health=~"held|silent"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The Chronos job {{ $labels.job_name }} is {{ $labels.health }}"
+
+      - alert: ChronosNotifierFails
+        expr: max by (job, notifier) (chronos_notifier_failing) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The Chronos notifier {{ $labels.notifier }} cannot deliver its messages"
+
       - alert: ChronosJobOverdue
         expr: time() - max by (job, job_name) (chronos_job_next_run_time_seconds) > 60
         for: 5m
