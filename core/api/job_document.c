@@ -581,9 +581,11 @@ static void parse(struct parsing *p)
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     json_object_end(&p->out);
     if (p->fields.errors->count == 0)
-        rules_check_slots(&p->fields, p->stored, p->defaults, p->schedule, &p->job->spec.rules);
-    if (p->fields.errors->count == 0)
+        rules_check_slots(&p->fields, p->stored, p->defaults, p->schedule, &p->job->spec);
+    if (p->fields.errors->count == 0) {
+        rules_warn_unused(p->schedule, p->job);
         warn_of_crowd(p);
+    }
     if (p->fields.errors->count == 0 && !p->no_memory && !is_elsewhere)
         make_params(p);
     if (p->fields.errors->count == 0 && !p->no_memory && !is_elsewhere)

@@ -200,10 +200,11 @@ void rules_read(const struct fields *document, const cJSON *stored, const struct
 
 /* --- slots --- */
 
-static bool is_unchanged(const cJSON *stored, const cJSON *input)
+static bool is_unchanged(const cJSON *stored, const cJSON *input, const char *zone)
 {
-    static const char *const keys[] = {"schedule", "timezone", "start_at", "end_at", "exclude", "only"};
-    bool same = stored != NULL;
+    static const char *const keys[] = {"schedule", "start_at", "end_at", "exclude", "only"};
+    const char *stored_zone = cJSON_GetStringValue(get_value(stored, "timezone"));
+    bool same = stored_zone != NULL && strcmp(stored_zone, zone) == 0;
     for (size_t i = 0; same && i < sizeof keys / sizeof *keys; i++)
         same = has_same(stored, input, keys[i]);
     return same;
@@ -248,15 +249,16 @@ const char *rules_refuse(const struct rules_calendars *calendars, const struct z
 }
 
 void rules_check_slots(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
-                       const struct schedule *schedule, const struct job_rules *rules)
+                       const struct schedule *schedule, const struct job_spec *spec)
 {
+    const struct job_rules *rules = &spec->rules;
     struct rules_calendars found;
     rules_find_calendars(defaults->scheduler, rules, &found);
     const struct calendar_rules calendars = calendar_rules_of(&found);
     int64_t from_ms = rules->start_ms > defaults->now_ms ? rules->start_ms - 1 : defaults->now_ms, slot_ms;
     bool is_bounded = rules->start_ms != 0 || rules->end_ms != 0;
     if ((!is_bounded && calendars.exclude_count + calendars.only_count == 0) || schedule_is_manual(schedule) ||
-        is_unchanged(stored, document->object))
+        is_unchanged(stored, document->object, spec->timezone))
         return;
     if (!schedule_next(schedule, from_ms, &slot_ms)) {
         if (rules->start_ms != 0) /* otherwise it was over before */
@@ -267,4 +269,23 @@ void rules_check_slots(const struct fields *document, const cJSON *stored, const
              (rules->end_ms != 0 && slot_ms >= rules->end_ms))
         field_refuse(document, calendars.only_count > 0 ? "only" : "exclude", "leaves no time of the schedule%s",
                      rules->end_ms != 0 ? " before end_at" : " in the next 8 years");
+}
+
+void rules_warn_unused(const struct schedule *schedule, struct job_document *job)
+{
+    const struct job_rules *rules = &job->spec.rules;
+    const bool is_alone = rules->depends_count == 0; /* calendars and bounds also judge the runs after other jobs */
+    const struct {
+        const char *pointer;
+        bool is_unused;
+    } fields[] = {{"/max_runs", rules->max_runs != 0},
+                  {"/jitter", rules->jitter_ms != 0},
+                  {"/after_last", rules->deletes_after_last != AFTER_LAST_DISABLE},
+                  {"/start_at", is_alone && rules->start_ms != 0},
+                  {"/end_at", is_alone && rules->end_ms != 0},
+                  {"/exclude", is_alone && rules->exclude.size > 0},
+                  {"/only", is_alone && rules->only.size > 0}};
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        if (fields[i].is_unused && schedule_is_manual(schedule))
+            job_warnings_add(&job->warnings, fields[i].pointer, "has no effect, because the job has no schedule");
 }

@@ -27,7 +27,7 @@ static void expect_notable(const struct job_index *index)
     const struct job_entry *entry;
     uint32_t at = 0, notable_at = 0;
     while ((entry = job_index_next(index, &at)) != NULL)
-        if (entry->running > 0 || entry->failures > 0 || entry->is_missed || entry->is_hidden)
+        if (entry->running > 0 || entry->failures > 0 || entry->has_trouble || entry->is_hidden)
             assert_ptr_equal(job_index_next_notable(index, &notable_at), entry);
     assert_null(job_index_next_notable(index, &notable_at));
 }
@@ -48,8 +48,7 @@ static void expect_the_same_as_the_state(void)
         struct job_entry expected = *entry;
         other = job_index_next(&loaded, &other_at);
         assert_non_null(other);
-        expected.node = 0; /* only the changes tell these two */
-        expected.failing_since_ms = 0;
+        expected.node = 0; /* only the changes tell it */
         assert_memory_equal(&expected, other, sizeof expected);
     }
     assert_null(job_index_next(&loaded, &other_at));
@@ -82,17 +81,14 @@ static void jobs_and_runs(void **state)
     assert_int_equal(world.api->jobs.count, 2);
     assert_int_equal(entry_of(&a)->last_status, RUN_PENDING);
     run(&a, RUN_FAILED);
-    int64_t since_ms = entry_of(&a)->failing_since_ms;
-    assert_true(since_ms > 0);
     run(&a, RUN_FAILED);
     assert_int_equal(entry_of(&a)->failures, 2);
-    assert_int_equal(entry_of(&a)->failing_since_ms, since_ms);
     assert_int_equal(entry_of(&a)->last_status, RUN_FAILED);
     assert_string_equal(job_index_node(&world.api->jobs, entry_of(&a)), "n1");
     assert_int_equal(job_index_node_number(&world.api->jobs, "n1"), entry_of(&a)->node);
     assert_string_equal(job_index_node(&world.api->jobs, entry_of(&b)), "");
     run(&a, RUN_SUCCESS);
-    assert_int_equal(entry_of(&a)->failing_since_ms, 0);
+    assert_int_equal(entry_of(&a)->failures, 0);
     ask(METHOD_POST, "/api/v1/jobs/b/disable", NULL, NULL);
     assert_false(entry_of(&b)->is_enabled);
     expect_the_same_as_the_state();
@@ -125,28 +121,23 @@ static void many_jobs(void **state)
     run(&job, RUN_FAILED);
 }
 
-/* Some facts come without a run. */
-static void missed_ones(void **state)
+static void troubles_come_without_a_run(void **state)
 {
-    struct state_change change = {.kind = CHANGE_DROPPED, .reason = REASON_CATCHUP_WINDOW, .count = 1};
     (void)state;
     struct id a = make_job("a");
-    change.serial = entry_of(&a)->serial;
+    struct state_change change = {.kind = CHANGE_HEALTH, .serial = entry_of(&a)->serial, .count = TROUBLE_MISSED};
     assert_true(job_index_change(&world.api->jobs, &change));
-    assert_true(entry_of(&a)->is_missed);
-    change.kind = CHANGE_CLOSED;
-    change.status = RUN_SKIPPED;
-    change.reason = REASON_OVERLAP;
+    assert_true(entry_of(&a)->has_trouble);
+    expect_notable(&world.api->jobs);
+    change.count = 0;
     assert_true(job_index_change(&world.api->jobs, &change));
-    assert_false(entry_of(&a)->is_missed);
-    change.reason = REASON_CATCHUP_WINDOW;
-    assert_true(job_index_change(&world.api->jobs, &change));
-    assert_true(entry_of(&a)->is_missed);
+    assert_false(entry_of(&a)->has_trouble);
+    expect_notable(&world.api->jobs);
 }
 
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
-    const struct CMUnitTest tests[] = {TEST(jobs_and_runs), TEST(many_jobs), TEST(missed_ones)};
+    const struct CMUnitTest tests[] = {TEST(jobs_and_runs), TEST(many_jobs), TEST(troubles_come_without_a_run)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -198,6 +198,10 @@ static void mirror_change(struct mirror *mirror, const struct state_change *chan
     case CHANGE_CLOCK:
         assert_true(change->clock_behind_ms >= 0);
         return;
+    case CHANGE_HEALTH:
+        assert_int_equal(change->row.size == 0, change->count == 0);
+        return;
+    case CHANGE_ALERT:
     case CHANGE_TALLY:
     case CHANGE_RESOURCE:
     case CHANGE_EVENT:

@@ -402,6 +402,8 @@ static enum status check_all(struct check *c)
         status = check_keys(c);
     if (!status)
         status = check_audit(c);
+    if (!status)
+        status = state_check_rounds(c->tables, c->err);
     return status ? status : check_counters(c, bytes);
 }
 

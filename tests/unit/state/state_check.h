@@ -29,5 +29,7 @@ must_use enum status table_rows_load(struct state_view *view, enum state_table t
                                      struct error *err);
 void table_rows_free(struct table_rows *rows);
 const struct table_row *table_rows_find(const struct table_rows *rows, const void *key, size_t size); /* NULL: none */
+/* The part of that for rounds, health and alerts. */
+must_use enum status state_check_rounds(const struct table_rows tables[STATE_TABLE_COUNT], struct error *err);
 
 #endif

@@ -132,6 +132,8 @@ static void encode(enum command_type type, struct buffer *out)
     case COMMAND_PING:
     case COMMAND_PING_KEY:
     case COMMAND_PING_EXTEND:
+    case COMMAND_OWE:
+    case COMMAND_HOLD:
     case COMMAND_STRIKE:
     case COMMAND_RELEASE:
         break; /* format 2 alone: test_rules.c, test_strikes.c */
@@ -295,6 +297,8 @@ static bool decode(enum command_type type, struct reader r)
     case COMMAND_PING:
     case COMMAND_PING_KEY:
     case COMMAND_PING_EXTEND:
+    case COMMAND_OWE:
+    case COMMAND_HOLD:
     case COMMAND_STRIKE:
     case COMMAND_RELEASE:
         break;

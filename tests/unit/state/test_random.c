@@ -9,15 +9,17 @@
 #include <unistd.h>
 
 #include "state/check.h"
+#include "state/members.h"
 #include "state/snapshot.h"
 
-enum { JOBS = 6, NODES = 3, SLOTS_MAX = 4 };
+enum { JOBS = 6, NOTIFIER = JOBS - 1 /* its place among the jobs, from level 2 on */, NODES = 3, SLOTS_MAX = 4 };
 
 struct world {
     struct fixture *f;
     struct random random;
     struct id jobs[JOBS];
     uint64_t session;
+    uint32_t level;
     struct placement_node nodes[NODES];
     /* The history. */
     struct buffer *commands;
@@ -103,6 +105,30 @@ static void make_decision(struct world *w, uint64_t serial, uint32_t version, st
     ret->range = (struct decided_range){.first_ms = to, .last_ms = to, .count = 1, .reason = REASON_MISSED};
 }
 
+/* Parents have lower places, so that most edits make no cycle. */
+static void choose_rules(struct world *w, uint32_t slot, struct job_spec *spec, struct buffer *parents)
+{
+    struct job_row row;
+    if (slot == NOTIFIER) {
+        (void)snprintf(spec->name, sizeof spec->name, NOTIFIER_PREFIX "ops");
+        spec->rules.tells = (1 << (EVENT_SILENT + 1)) - (1 << EVENT_FAILED);
+        spec->concurrency = CONCURRENCY_ALLOW;
+        spec->placement = PLACEMENT_ANY;
+        spec->max_concurrent = 0;
+        return;
+    }
+    spec->rules.disable_on_failure = chance(w, 20) ? 1 + below(w, 2) : 0;
+    spec->rules.max_runs = chance(w, 10) ? 1 + below(w, 5) : 0;
+    for (uint32_t i = 0; i < slot; i++) {
+        if (!chance(w, 55) || !find_job(w, &w->jobs[i], &row))
+            continue;
+        buffer_append(parents, w->jobs[i].bytes, sizeof(struct id));
+        buffer_append_char(parents, (char)(chance(w, 70) ? LINK_ON_SUCCESS : LINK_ON_SUCCESS + below(w, 3)));
+        spec->rules.depends_count++;
+    }
+    spec->rules.depends_any = spec->rules.depends_count > 0 && chance(w, 30);
+}
+
 static void gen_put(struct world *w, struct buffer *out)
 {
     static const struct bytes documents[] = {{"{\"a\":1}", 7}, {"{\"b\":[1,2,3]}", 13}};
@@ -130,7 +156,13 @@ static void gen_put(struct world *w, struct buffer *out)
     }
     if (chance(w, 10))
         put.expected_version++;
+    struct buffer parents = command_buffer();
+    if (w->level > 1)
+        choose_rules(w, slot, &put.spec, &parents);
     job_put_encode(&put, out);
+    if (w->level > 1)
+        command_add_field(out, COMMAND_FIELD_DEPENDS, buffer_bytes(&parents));
+    buffer_deinit(&parents);
 }
 
 static void gen_delete_or_enable(struct world *w, struct buffer *out, bool delete)
@@ -325,7 +357,7 @@ static void generate(struct world *w, struct buffer *out)
         gen_sweep(w, out);
     else
         noop_encode(out);
-    if ((dice < 14 || dice >= 84) && chance(w, 30))
+    if ((dice < 14 || dice >= 84) && chance(w, 30) && command_format_of(buffer_bytes(out)) == COMMAND_FORMAT)
         add_key(w, out);
 }
 
@@ -355,6 +387,112 @@ static void gen_strike(struct world *w, struct buffer *out)
         strike_encode(&strike, out);
 }
 
+/* A TRIGGER for the job of this serial, with the right placement. False: it is deleted. */
+static bool gen_caused(struct world *w, uint64_t serial, const struct trigger_cause *cause, struct buffer *out)
+{
+    static const enum reason reasons[] = {REASON_PAUSED, REASON_CALENDAR};
+    if (!has_marks(w->f, serial) || marks_of(w->f, serial).deleted)
+        return false;
+    const struct job_spec spec = spec_of(w->f, serial);
+    struct trigger_run item = {.job = spec.id, .execution = fixture_id(w->f)};
+    if (cause->trigger == TRIGGER_DEPENDENCY && chance(w, 10))
+        item.reason = reasons[w->level > 2 ? below(w, 2) : 0];
+    item.home_count = spec.placement == PLACEMENT_ALL ? 1 + below(w, NODES) : 0;
+    for (uint32_t i = 0; i < item.home_count; i++) {
+        item.homes[i].execution = i == 0 ? item.execution : fixture_id(w->f);
+        memcpy(item.homes[i].node, w->nodes[i].name, sizeof item.homes[i].node);
+    }
+    if (item.home_count == 0)
+        item.node = any_node(w);
+    trigger_run_encode(&item, out);
+    trigger_cause_encode(cause, out);
+    return true;
+}
+
+static void load_table(struct world *w, enum state_table table, struct table_rows *ret)
+{
+    struct state_view view;
+    OK(state_view_begin(w->f->state, &view, &failure));
+    OK(table_rows_load(&view, table, ret, &failure));
+    state_view_end(&view);
+}
+
+/* Answers any event as a leader would. */
+static void gen_answer(struct world *w, struct buffer *out)
+{
+    struct table_rows events;
+    struct caused_event item = {.is_last = true};
+    struct trigger_cause cause = {.trigger = TRIGGER_DEPENDENCY, .event_count = 1, .events = &item};
+    struct event_row event;
+    struct job_row notifier;
+    bool is_made = false;
+    load_table(w, STATE_EVENTS, &events);
+    const struct table_row *row = &events.items[below(w, events.count)];
+    memcpy(item.key.bytes, row->key.data, sizeof item.key.bytes);
+    OK(event_row_decode(row->row, &event, &failure));
+    if (event.kind == EVENT_START) {
+        cause.scheduled_ms = event.scheduled_ms;
+        is_made = chance(w, 95) && gen_caused(w, (uint64_t)event.serial, &cause, out);
+    } else if (event.kind != EVENT_DEPENDENTS && event.kind != EVENT_LAST && chance(w, 30) &&
+               find_job(w, &w->jobs[NOTIFIER], &notifier)) {
+        cause.trigger = TRIGGER_NOTIFICATION;
+        is_made = gen_caused(w, notifier.serial, &cause, out);
+    }
+    if (!is_made)
+        follow_encode(&item.key, 1, out);
+    table_rows_free(&events);
+}
+
+static void gen_replay(struct world *w, struct buffer *out)
+{
+    struct table_rows ended;
+    struct execution_row run;
+    load_table(w, STATE_EXECUTIONS, &ended);
+    const struct table_row *row = &ended.items[ended.count - 1 - below(w, ended.count < 8 ? ended.count : 8)];
+    OK(execution_row_decode(row->row, &run, &failure));
+    struct trigger_cause cause = {.trigger = TRIGGER_REPLAY, .scheduled_ms = run.scheduled_ms};
+    if (w->level > 2)
+        memcpy(cause.replayed.bytes, id_is_zero(&run.round) ? row->key.data : run.round.bytes, sizeof(struct id));
+    if (!gen_caused(w, run.serial, &cause, out))
+        noop_encode(out);
+    table_rows_free(&ended);
+}
+
+/* What the leader notices of a job by itself; much of it is stale. */
+static void gen_notice(struct world *w, struct buffer *out)
+{
+    struct job_row job = {.serial = 1}, notifier = {.serial = 0};
+    struct open_run run;
+    (void)find_job(w, &w->jobs[below(w, JOBS)], &job);
+    (void)find_job(w, &w->jobs[NOTIFIER], &notifier);
+    if (w->level > 2 && chance(w, 30))
+        owe_encode(&(struct owed){notifier.serial, job.serial, below(w, 1 << EVENT_COUNT)}, 1, out);
+    else if (w->level > 2 && chance(w, 30))
+        hold_encode(chance(w, 30) ? &(struct hold){job.serial, "no node"} : &(struct hold){job.serial, ""}, 1, out);
+    else if (chance(w, 70) && any_open(w, &run))
+        note_encode(&(struct note){EVENT_RUNNING_TOO_LONG, run.serial, run.execution}, 1, out);
+    else
+        note_encode(&(struct note){.kind = EVENT_SILENT, .serial = job.serial}, 1, out);
+}
+
+static void generate_tagged(struct world *w, struct buffer *out)
+{
+    if (chance(w, 60) && count_rows(w->f, STATE_EVENTS) > 0)
+        gen_answer(w, out);
+    else if (chance(w, 5))
+        gen_rewind(w, out);
+    else if (chance(w, 2))
+        gen_drain(w, out);
+    else if (chance(w, 3))
+        gen_strike(w, out);
+    else if (chance(w, 5) && count_rows(w->f, STATE_EXECUTIONS) > 0)
+        gen_replay(w, out);
+    else if (chance(w, 5))
+        gen_notice(w, out);
+    else
+        generate(w, out);
+}
+
 /* One step: generates a command for the current state, applies it, checks the state, and keeps the command for the
  * replay. */
 static void step(struct world *w)
@@ -365,14 +503,14 @@ static void step(struct world *w)
         w->f->now_ms -= 4000; /* a new leader with another clock */
     if (below(w, 200) == 0)
         w->f->now_ms += INT64_C(7) * 3600000; /* some keys expire */
-    /* the feature level rises in the middle; sometimes a clock is behind */
-    bool is_tagged = w->count > w->capacity / 2;
-    if (is_tagged && chance(w, 5))
-        gen_rewind(w, &command);
-    else if (is_tagged && chance(w, 2))
-        gen_drain(w, &command);
-    else if (is_tagged && chance(w, 4))
-        gen_strike(w, &command);
+    /* the feature level rises twice; sometimes a clock is behind */
+    const uint32_t level = 1 + (w->count > w->capacity / 6) + (w->count > w->capacity / 2);
+    const bool is_tagged = level > 1, is_rising = level > w->level;
+    w->level = level;
+    if (is_rising)
+        feature_level_encode(level, &command);
+    else if (is_tagged)
+        generate_tagged(w, &command);
     else
         generate(w, &command);
     if (is_tagged) {
@@ -457,7 +595,7 @@ static uint64_t number_from(const char *name, uint64_t otherwise)
 
 static void world_run(uint64_t seed, uint32_t steps, const char *backend)
 {
-    struct world w = {.f = fixture_open(backend, 0), .capacity = steps};
+    struct world w = {.f = fixture_open(backend, 0), .level = 1, .capacity = steps};
     random_seed(&w.random, seed);
     w.commands = calloc(steps, sizeof *w.commands);
     w.results = calloc(steps, sizeof *w.results);
@@ -473,8 +611,7 @@ static void world_run(uint64_t seed, uint32_t steps, const char *backend)
     uint32_t taken = 0;
     for (uint32_t i = 0; i < steps; i++)
         taken += w.results[i].status == STATUS_OK;
-    /* A history of refused commands would test nothing. Of 500 commands 308 succeed on average, with a standard
-     * deviation of 20, so a third is a safe limit. */
+    /* A history of refused commands would test nothing. About two thirds succeed. */
     assert_true(taken > steps / 3);
     replay(&w, "lmdb", &w.random, hash);
     replay(&w, "sqlite", &w.random, hash);
@@ -491,7 +628,7 @@ static void histories(void **state)
 {
     (void)state;
     uint64_t seed = number_from("CHRONOS_TEST_SEED", (uint64_t)time(NULL));
-    uint32_t steps = (uint32_t)number_from("CHRONOS_TEST_STEPS", 500);
+    uint32_t steps = (uint32_t)number_from("CHRONOS_TEST_STEPS", 1500);
     print_message("CHRONOS_TEST_SEED=%llu CHRONOS_TEST_STEPS=%u\n", (unsigned long long)seed, (unsigned)steps);
     world_run(seed, steps, "lmdb");
     world_run(seed + 1, steps, "sqlite");

@@ -598,7 +598,7 @@ static enum status forgery_verify(struct fixture *f, struct forgery *forgery)
 }
 
 static const uint8_t serial_1[8] = {0, 0, 0, 0, 0, 0, 0, 1}, serial_2[8] = {0, 0, 0, 0, 0, 0, 0, 2};
-#define BYTES(array) ((struct bytes){array, sizeof(array)})
+#define ARRAY_BYTES(array) ((struct bytes){array, sizeof(array)})
 #define TEXT(text) ((struct bytes){text, sizeof(text) - 1})
 
 static void foreign_rows_are_named(void **state)
@@ -613,23 +613,24 @@ static void foreign_rows_are_named(void **state)
         struct bytes key, row;
         const char *says;
     } rows[] = {
-        {STATE_MARKS, BYTES(serial_1), TEXT("\1xx"), "table marks, key 0000000000000001: a row of marks has 3 bytes"},
-        {STATE_MARKS, BYTES(serial_1), {encoded, marks.size - 1}, "table marks, key 0000000000000001"},
+        {STATE_MARKS, ARRAY_BYTES(serial_1), TEXT("\1xx"),
+         "table marks, key 0000000000000001: a row of marks has 3 bytes"},
+        {STATE_MARKS, ARRAY_BYTES(serial_1), {encoded, marks.size - 1}, "table marks, key 0000000000000001"},
         {STATE_MARKS, TEXT("short"), marks, "the key has 5 bytes instead of 8"},
-        {STATE_JOBS, BYTES(serial_1), TEXT("\1"),
+        {STATE_JOBS, ARRAY_BYTES(serial_1), TEXT("\1"),
          "table jobs, key 0000000000000001: the key has 8 bytes instead of 16"},
         {STATE_NAMES, TEXT("name"), TEXT("\1"), "table names, key 6e616d65"},
         {STATE_NODES, TEXT("name"), TEXT("\2"), "newer version"},
         {STATE_RANGES, TEXT("name"), TEXT("\1"), "a key of ranges"},
         {STATE_META, TEXT("what"), TEXT("\1"), "knows no such row"},
-        {STATE_META, TEXT("removed/"), BYTES(serial_1), "the key holds no name of a node"},
+        {STATE_META, TEXT("removed/"), ARRAY_BYTES(serial_1), "the key holds no name of a node"},
         {STATE_META, TEXT("removed/n1"), TEXT("\1"), "the row of a removed node has 1 bytes instead of 8"},
         {STATE_META, TEXT("format"), TEXT("\1"), "\"format\" has 1 bytes instead of 4"},
         {STATE_META, TEXT("format"), TEXT("\2\0\0\0"), "another format of the state than the head"},
         {STATE_META, TEXT("applied"), TEXT("\6\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"),
          "another position than the head"},
         {STATE_TABLE_COUNT, TEXT("k"), TEXT("v"), "knows no table of the number"},
-        {STATE_MARKS, BYTES(long_key), marks, "cannot be"},
+        {STATE_MARKS, ARRAY_BYTES(long_key), marks, "cannot be"},
         {STATE_MARKS, {NULL, 0}, marks, "a key of 0 bytes"},
     };
     for (uint32_t i = 0; i < ARRAY_COUNT(rows); i++) {
@@ -651,21 +652,21 @@ static void rows_stand_in_their_order(void **state)
         enum state_table table;
         struct bytes key, row;
     } seconds[] = {
-        {STATE_MARKS, BYTES(serial_2), marks}, /* the same row again */
-        {STATE_MARKS, BYTES(serial_1), marks}, /* a lower key */
+        {STATE_MARKS, ARRAY_BYTES(serial_2), marks}, /* the same row again */
+        {STATE_MARKS, ARRAY_BYTES(serial_1), marks}, /* a lower key */
         {STATE_NAMES, TEXT("a"),
          TEXT("\1"
               "0123456789abcdef")}, /* an earlier table */
     };
     for (uint32_t i = 0; i < ARRAY_COUNT(seconds); i++) {
         struct forgery forgery = forgery_begin();
-        forge_row(&forgery, STATE_MARKS, BYTES(serial_2), marks);
+        forge_row(&forgery, STATE_MARKS, ARRAY_BYTES(serial_2), marks);
         forge_row(&forgery, seconds[i].table, seconds[i].key, seconds[i].row);
         assert_int_equal(forgery_verify(f, &forgery), STATUS_CORRUPT);
         assert_says("not in its place");
     }
     struct forgery forgery = forgery_begin();
-    forge_row(&forgery, STATE_MARKS, BYTES(serial_2), marks);
+    forge_row(&forgery, STATE_MARKS, ARRAY_BYTES(serial_2), marks);
     buffer_consume(&forgery.rows, 1); /* the start of the row is lost */
     assert_int_equal(forgery_verify(f, &forgery), STATUS_CORRUPT);
 }

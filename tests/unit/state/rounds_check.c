@@ -1,0 +1,129 @@
+/* The counters and references between the tables of feature level 3 and the others. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/codec.h"
+#include "state/alerts.h"
+#include "state_check.h"
+
+#define BROKEN(...) error_set(err, STATUS_CORRUPT, __VA_ARGS__)
+
+/* What belongs to a round, or to one step of it. */
+struct census {
+    int64_t runs, starts, events, waiting;
+};
+
+static enum status count_runs(const struct table_rows *open, const struct id *round, uint64_t serial,
+                              struct census *census, struct error *err)
+{
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < open->count && !status; i++) {
+        struct open_run run;
+        struct id execution;
+        memcpy(execution.bytes, open->items[i].key.data, sizeof(struct id));
+        status = open_run_decode(&execution, open->items[i].row, &run, err);
+        census->runs += !status && (run.extras.round_flags & STEP_HAS_ROW) != 0 &&
+                        id_compare(run_round(&run), round) == 0 && (serial == 0 || run.serial == serial);
+    }
+    return status;
+}
+
+/* An event with a negative count stands for a run that has ended, and that its step still counts as open. */
+static enum status count_events(const struct table_rows *events, const struct id *round, uint64_t serial,
+                                struct census *census, struct error *err)
+{
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < events->count && !status; i++) {
+        struct event_row event;
+        status = event_row_decode(events->items[i].row, &event, err);
+        if (status || id_compare(&event.round, round) != 0 || (serial != 0 && (uint64_t)event.serial != serial))
+            continue;
+        census->events++;
+        census->starts += event.kind == EVENT_START || event.count < 0;
+    }
+    return status;
+}
+
+static enum status check_step(const struct table_rows *tables, const struct id *round, uint64_t serial,
+                              struct bytes row, const struct census *census, struct error *err)
+{
+    struct round_key head = round_key_step(round, 0), listed = round_key_waiting(serial, round);
+    struct step_row step;
+    enum status status = step_row_decode(row, &step, err);
+    if (status)
+        return status;
+    if (table_rows_find(&tables[STATE_ROUNDS], head.bytes, sizeof head.bytes) == NULL)
+        return BROKEN("a step of job %" PRIu64 " stays without its round", serial);
+    if (step.open != census->runs + census->starts)
+        return BROKEN("a step of job %" PRIu64 " counts %" PRId64 " open runs, and has %" PRId64, serial, step.open,
+                      census->runs + census->starts);
+    if ((table_rows_find(&tables[STATE_ROUNDS], listed.bytes, sizeof listed.bytes) != NULL) != (step.is_waiting != 0))
+        return BROKEN("the list of waiting steps is wrong about job %" PRIu64, serial);
+    return STATUS_OK;
+}
+
+static enum status check_round(const struct table_rows *rounds, const struct id *round, struct bytes row,
+                               struct census *census, struct error *err)
+{
+    struct round_row head;
+    enum status status = round_row_decode(row, &head, err);
+    if (status)
+        return status;
+    for (uint32_t i = 0; i < rounds->count; i++) {
+        const uint8_t *key = rounds->items[i].key.data;
+        census->waiting += *key == ROUND_KEY_WAITING && memcmp(key + 1 + 8, round->bytes, sizeof(struct id)) == 0;
+    }
+    if (head.active != census->runs + census->events || head.waiting != census->waiting)
+        return BROKEN("a round counts %" PRId64 " active and %" PRId64 " waiting, and has %" PRId64 " and %" PRId64,
+                      head.active, head.waiting, census->runs + census->events, census->waiting);
+    if (head.active == 0 && (head.waiting > 0 || !head.is_kept))
+        return BROKEN("a round stays that nothing will end");
+    return STATUS_OK;
+}
+
+static enum status check_row_of_rounds(const struct table_rows *tables, const struct table_row *row, struct error *err)
+{
+    const uint8_t *key = row->key.data;
+    const bool is_step = *key == ROUND_KEY_STEP;
+    const uint64_t serial = load_be64(is_step ? key + 1 + sizeof(struct id) : key + 1);
+    struct census census = {.runs = 0};
+    struct id round;
+    memcpy(round.bytes, is_step ? key + 1 : key + 1 + 8, sizeof(struct id));
+    struct round_key step = round_key_step(&round, serial);
+    if (!is_step)
+        return table_rows_find(&tables[STATE_ROUNDS], step.bytes, sizeof step.bytes) != NULL
+                   ? STATUS_OK
+                   : BROKEN("a step of job %" PRIu64 " is listed as waiting, and is gone", serial);
+    enum status status = count_runs(&tables[STATE_OPEN], &round, serial, &census, err);
+    if (!status)
+        status = count_events(&tables[STATE_EVENTS], &round, serial, &census, err);
+    if (status)
+        return status;
+    return serial == 0 ? check_round(&tables[STATE_ROUNDS], &round, row->row, &census, err)
+                       : check_step(tables, &round, serial, row->row, &census, err);
+}
+
+static enum status check_alert(const struct table_rows *tables, const struct table_row *row, struct error *err)
+{
+    struct alert_row alert;
+    enum status status = alert_row_decode(row->row, &alert, err);
+    if (!status && table_rows_find(&tables[STATE_SCHED], row->key.data, 8) == NULL)
+        return BROKEN("an alert stays without its notifier");
+    if (!status && !id_is_zero(&alert.message) &&
+        table_rows_find(&tables[STATE_OPEN], alert.message.bytes, sizeof(struct id)) == NULL)
+        return BROKEN("an alert waits for a message that has ended");
+    return status;
+}
+
+enum status state_check_rounds(const struct table_rows tables[STATE_TABLE_COUNT], struct error *err)
+{
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < tables[STATE_ROUNDS].count && !status; i++)
+        status = check_row_of_rounds(tables, &tables[STATE_ROUNDS].items[i], err);
+    for (uint32_t i = 0; i < tables[STATE_ALERTS].count && !status; i++)
+        status = check_alert(tables, &tables[STATE_ALERTS].items[i], err);
+    for (uint32_t i = 0; i < tables[STATE_HEALTH].count && !status; i++)
+        if (table_rows_find(&tables[STATE_SCHED], tables[STATE_HEALTH].items[i].key.data, 8) == NULL)
+            status = BROKEN("a row of health stays without its job");
+    return status;
+}
