@@ -165,10 +165,10 @@ static enum status write_details(struct json_writer *w, const struct attention_r
         status = write_change(w, reader, view, &spec->id, health->since_ms, err);
     else
         json_member_null(w, "changed_before");
-    if (status == STATUS_OK && health->state == HEALTH_MISSED) {
+    if (health->state == HEALTH_MISSED)
         json_member_string(w, "detail", id_is_zero(&health->execution) ? "no_leader" : "no_node");
+    if (health->state == HEALTH_MISSED || health->state == HEALTH_HELD)
         status = write_placement(w, view, &spec->id, err);
-    }
     if (status == STATUS_OK && health->is_quarantined) {
         json_key(w, "quarantined");
         status = quarantine_write(w, view, spec->serial, err);

@@ -343,8 +343,8 @@ static enum status read_span(const struct http_request *request, struct timeline
     if (step_ms % MINUTE_MS != 0)
         return error_set(err, STATUS_MALFORMED, "step_ms is a multiple of 60000, a minute");
     if (ret->from_ms < ret->now_ms - SPAN_MS || ret->until_ms > ret->now_ms + SPAN_MS || ret->until_ms <= ret->from_ms)
-        return error_set(err, STATUS_MALFORMED, "until is later than from, and both are within %d days of now",
-                         TIMELINE_DAYS);
+        return error_set(err, STATUS_MALFORMED,
+                         "until must be after from, and both within %d days of the server's time", TIMELINE_DAYS);
     if ((ret->until_ms - ret->from_ms) / step_ms >= TIMELINE_BUCKETS_MAX)
         return error_set(err, STATUS_MALFORMED, "this would be more than %d steps; choose a longer step_ms",
                          TIMELINE_BUCKETS_MAX);

@@ -252,7 +252,7 @@ static void bad_timelines(void **state)
     } wrong[] = {
         {0, HOUR_MS, 1000, "60000"},
         {0, HOUR_MS, 90000, "a multiple of 60000"},
-        {HOUR_MS, 0, HOUR_MS, "until is later than from"},
+        {HOUR_MS, 0, HOUR_MS, "until must be after from"},
         {-8 * 24 * HOUR_MS, 0, HOUR_MS, "within 7 days"},
         {-24 * HOUR_MS, 0, MINUTE_MS, "more than 1000 steps"},
     };
