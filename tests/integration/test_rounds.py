@@ -39,8 +39,8 @@ class StageCase(TestCase):
     def trigger(self, name, **body):
         return self.then("POST", f"/jobs/{name}/trigger", body or None)
 
-    def fail_once(self, name, fault="always"):
-        self.commands.set_fault(name, fault)
+    def fail_once(self, name):
+        self.commands.set_fault(name)
         run = self.trigger(name)
         self.commands.set_fault(name, None)
         return run
@@ -409,10 +409,12 @@ class EachNodeTest(StageCase):
 
     def test_a_round_has_one_result(self):
         self.api("PUT", "/notifiers/chat", self.inbox.notifier("chat", repeat=True))
-        self.job("clean", placement="all", disable_on_failure=3)
+        self.job("clean", schedule="0 2 * * *", placement="all", disable_on_failure=3)
         self.job("after", "clean")
-        for _ in range(2):
-            self.fail_once("clean", "chronos-2")
+        self.commands.set_fault("clean", "chronos-2")
+        for day in (MONDAY, TUESDAY):
+            self.go_to(at(day, 2))
+        self.commands.set_fault("clean", None)
         self.assertEqual(self.expect("clean", "failing")["nodes"], ["chronos-2"])
         job = self.stage.get("/jobs/clean")
         self.assertEqual((job["last_status"], job["enabled"]), ("failed", True))

@@ -1,5 +1,4 @@
 """Law 2: when all is quiet, each receiver's last message about a job matches its health."""
-from laws.health import allowed_states
 from laws.world import key_of
 
 NOTIFIERS = {"chat": {"form": "json", "tags": {"team": "ops"}}, "pager": {"form": "pagerduty", "tags": {"team": "none"}}}
@@ -26,7 +25,7 @@ def check_alerts(world):
             if key_of(alert.job) not in world.jobs:
                 yield f"{notifier} has an open alert about {alert.job}, which is deleted"
         for job in world.jobs.values():
-            states = {job.shown["health"]["state"]} if "health" in job.shown else allowed_states(world, job)
+            state = job.shown["health"]["state"]
             events = [alert.event for alert in alerts if key_of(alert.job) == job.key]
-            if not any(matches(state, events, hears_of(notifier, job)) for state in states):
-                yield f"{job.name} is {' or '.join(states)}, but the open alerts about it at {notifier} are {events}"
+            if not matches(state, events, hears_of(notifier, job)):
+                yield f"{job.name} is {state}, but the open alerts about it at {notifier} are {events}"

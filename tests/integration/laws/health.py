@@ -19,11 +19,7 @@ class Outcome(NamedTuple):
 
 def check_health(world):
     yield from history_is_true(world)
-    documents = world.documents()
-    if any("health" not in document for document in documents):
-        yield "jobs have no member health"
-        return
-    states = {document["name"]: document["health"]["state"] for document in documents}
+    states = by_name(world.documents())
     for job in world.jobs.values():
         if states[job.name] not in (allowed := allowed_states(world, job)):
             yield f"{job.name} is {states[job.name]}, and should be {' or '.join(sorted(allowed))}"
@@ -53,7 +49,7 @@ def allowed_states(world, job):
     for group, runs in results_in_order(world, job):
         counts = counts_for_health(world, group[0])
         outcomes = {after for before in outcomes for choice in ((True, False) if counts is None else (counts,))
-                    for after in (after_round if choice else after_old_round)(world, job, before, runs)}
+                    for deciding in possibly_newest(runs) for after in (after_round if choice else after_old_round)(world, job, before, deciding)}
     return with_lost_times(world, job, {outcome.state for outcome in outcomes})
 
 
@@ -64,8 +60,13 @@ def results_in_order(world, job):
         first, kept = group[0], []
         if first["trigger"] == "replay" and world.replays[first["id"]][1].fields.get("placement") == "all":
             kept = [run for run in standing.get(first["time"], ()) if run["node_id"] not in (first["node_id"], None)]
-        standing[first["time"]] = kept + group
-        yield group, kept + group
+        standing[first["time"]] = [{**run, "round": first["round"]} for run in kept] + group
+        yield group, standing[first["time"]]
+
+
+def possibly_newest(runs):
+    """A job can be in several rounds with the same time: by its schedule, and after each parent. Each can be the newest."""
+    return [[run for run in runs if run["round"] == one] for one in {run["round"] for run in runs}]
 
 
 def after_round(world, job, before, runs):

@@ -34,24 +34,30 @@ def starts_after_its_parents(world, job):
 def follows_each_round(world, job):
     """Judges the rounds of this step in which all parents that matter have a result."""
     fresh = {key: world.fresh(key) for key in job.parents}
-    for time in {run["time"] for runs in fresh.values() for run in runs}:
-        ends = {key: at_time for key, runs in fresh.items() if (at_time := [run for run in runs if run["time"] == time])}
+    for time in {round_time(world, run) for runs in fresh.values() for run in runs}:
+        ends = {key: at_time for key, runs in fresh.items() if (at_time := [run for run in runs if round_time(world, run) == time])}
         if job.left_out_by(time) or (job.is_join and not is_one_round(world, job, ends)):
             continue
         met = [key for key, runs in ends.items() if meets(job.parents[key], result_of(runs))]
-        own = [run for run in world.fresh(job.key) if run["time"] == time and run["trigger"] == "dependency"]
+        own = [run for run in world.fresh(job.key) if round_time(world, run) == time and run["trigger"] == "dependency"]
         is_wanted = len(met) == len(ends) if job.is_join else bool(met)
         is_stopped = len(ends) == len(job.parents) and all(job.parents[key] == "success" and result_of(runs) == "failed" for key, runs in ends.items() if key not in met)
         if is_wanted and not ran_after(world, job, own, [run for key in met for run in ends[key]]):
             yield f"{job.name} did not run after {met} for {rfc3339(time)}"
         elif not is_wanted and any(run["attempts"] for run in own):
             yield f"{job.name} ran for {rfc3339(time)}, although its parents did not end as it asks"
-        elif not is_wanted and is_stopped and not any(run["reason"] == "parent" for run in own) and not is_replay(world, ends):
+        elif not is_wanted and is_stopped and not any(run["reason"] == "parent" for run in own) and not is_repetition(world, ends):
             yield f"{job.name} has no skipped run for {rfc3339(time)}, although a parent failed"
 
 
-def is_replay(world, ends):
-    return any(cause["trigger"] == "replay" for runs in ends.values() for run in runs for cause in world.causes(run))
+def round_time(world, run):
+    """A trigger that repairs a round has a later time than that round."""
+    return world.runs.get(run["round"], run)["time"]
+
+
+def is_repetition(world, ends):
+    """The round has its skipped runs from an earlier step."""
+    return any(world.runs.get(run["round"], {}).get("step") != world.step for runs in ends.values() for run in runs)
 
 
 def is_one_round(world, job, ends):

@@ -40,6 +40,8 @@ class Stage:
         self.inbox = self.cleanup.enter_context(Inbox())
         self.cluster = Cluster(size, CONFIG + config)
         self.node = self.cluster.nodes[0]  # takes the requests
+        if size == 1:  # without an address it founds its cluster at once
+            self.node.config = self.node.config.replace(f"    address: {self.node.raft}\n", "")
         self.environment = {**self.clock.environment, "CHRONOS_TEST_RETRY_SCALE": str(RETRY_SCALE), "ROUTING_KEY": "key", "INBOX": self.inbox.url}
         for node in self.cluster.nodes:
             node.environment.update(self.environment)
