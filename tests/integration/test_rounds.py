@@ -566,6 +566,7 @@ class AlertTest(StageCase):
 
     def test_an_alert_of_version_0_2_is_closed_under_its_old_key(self):
         """Version 0.2.0 wrote the snapshot after the notifier pager had reported the job a, which runs `false`."""
+        self.go_to(TUESDAY)  # after the snapshot
         self.stage.restore(ROOT / "tests/integration/laws/alert-0.2.0.snapshot")
         await_feature_level(self.stage.node)
         self.expect("a", "failing")
