@@ -23,7 +23,7 @@ def shim_folder():
 class Clock:
     def __init__(self, folder, now):
         self.control = folder / "clock"
-        self.ahead_s = now - time.time()
+        self.ahead_s, self.moved_to = now - time.time(), now
         self.control.write_bytes(struct.pack("qq", int(self.ahead_s * 1e9), 0))
         self.environment = {"LD_PRELOAD": f"{shim_folder().name}/shim.so", "CHRONOS_TEST_SHIM": str(self.control)}
 
@@ -32,6 +32,6 @@ class Clock:
 
     def move_to(self, moment):
         """Never goes back."""
-        self.ahead_s = max(self.ahead_s, moment - time.time())
+        self.ahead_s, self.moved_to = max(self.ahead_s, moment - time.time()), moment
         with open(self.control, "r+b", buffering=0) as file:  # the file is mapped, so it must not be replaced
             file.write(struct.pack("q", int(self.ahead_s * 1e9)))

@@ -202,6 +202,7 @@ def export_and_import(world):
     must(7, attempt(world, "job", "import", "-f", path))
     for job in world.jobs.values():
         job.id, job.is_paused, job.earlier, job.changed_step = world.get(f"/jobs/{job.name}")["id"], False, [], world.step
+        job.is_disabled = not job.shown["enabled"]  # an export does not say why
 
 
 # --- runs ---

@@ -93,6 +93,12 @@ class Stage:
 
     # --- quiet ---
 
+    def await_clock(self, node):
+        """After a step of the clock, a node keeps to the time that it last heard from the others."""
+        def next_second():
+            return instant(self.api("POST", "/schedules/validate", {"schedule": "* * * * * *", "count": 1}, node)["next"][0])
+        wait_for(lambda: next_second() > self.clock.moved_to, f"{node.name} to take the new time")
+
     def pass_marker(self):
         """Runs a chain of two jobs. The leader takes its work in order, so it has then seen the clock and all earlier ends."""
         first = self.api("POST", f"/jobs/{MARKERS[0]}/trigger")["id"]
@@ -126,6 +132,8 @@ class Stage:
                 return False
             self.pass_marker()
             return self.activity() == ([], before)
+        for node in {self.node, self.cluster.leader()}:
+            self.await_clock(node)
         self.pass_marker()
         try:
             wait_for(is_quiet, "quiet", self.patience_s)

@@ -141,6 +141,7 @@ class World(Stage):
         self.step += 1
         self.before, self.calm_hour = copy.deepcopy(self.jobs), None
         self.node = self.cluster.nodes[self.step % len(self.cluster.nodes)]
+        self.await_clock(self.node)
 
     def next_due_time(self):
         hour = self.clock.now() // HOUR_S * HOUR_S
