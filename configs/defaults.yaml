@@ -24,6 +24,7 @@ cluster:
       crl_file: ""
 
 server:
+  public_url: ""
   http:
     address: 127.0.0.1:8080 # loopback, because the API needs no token by default
     unix_socket: ""

@@ -70,6 +70,20 @@ static bool has_document(enum edit_kind kind)
     return kind <= EDIT_ROLLBACK;
 }
 
+static enum status warn_of_dependents(struct state_view *view, uint64_t serial, struct buffer *job, struct error *err)
+{
+    struct job_warnings warnings;
+    struct job_marks marks;
+    enum status status = state_get_marks(view, serial, &marks, err);
+    if (status != STATUS_OK || (marks.flags & MARKS_HAS_DEPENDENTS) == 0)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    job_warnings_init(&warnings);
+    job_warnings_add(&warnings, "", "other jobs depend on this one, and stop with it");
+    job_warnings_append(&warnings, job);
+    job_warnings_deinit(&warnings);
+    return STATUS_OK;
+}
+
 static enum status write_job(const struct edit *edit, struct state_view *view, struct buffer *body,
                              char headers[EDIT_HEADERS_SIZE], struct error *err)
 {
@@ -81,6 +95,8 @@ static enum status write_job(const struct edit *edit, struct state_view *view, s
         etag_header(row.version, etag);
         if (status == STATUS_OK && has_document(edit->kind) && !job_warnings_empty(&edit->warnings))
             job_warnings_append(&edit->warnings, body);
+        if (status == STATUS_OK && edit->kind == EDIT_DISABLE && view != NULL)
+            status = warn_of_dependents(view, row.serial, body, err);
     } else if (status == STATUS_NOT_FOUND) { /* deleted in the meantime */
         answer_write_id(JOB_ID_PREFIX, &edit->job, body);
         status = STATUS_OK;

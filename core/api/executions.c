@@ -12,17 +12,6 @@ enum { RUN_ANSWER_MAX = 1 << 20 };
 
 /* --- one --- */
 
-/* The execution is the last parameter of both "/executions/:execution" and "/jobs/:job/executions/:execution". */
-enum status execution_parse(const struct route_match *match, struct id *ret, struct error *err)
-{
-    struct bytes text = match->params[match->param_count - 1];
-    if (id_parse(EXECUTION_ID_PREFIX, text.data, text.size, ret))
-        return STATUS_OK;
-    return error_set(err, STATUS_NOT_FOUND,
-                     "\"%.*s\" is not the id of an execution: " EXECUTION_ID_PREFIX "... and 26 digits",
-                     (int)(text.size < 64 ? text.size : 64), (const char *)text.data);
-}
-
 struct bytes execution_job(const struct route_match *match)
 {
     return match->param_count < 2 ? (struct bytes){NULL, 0} : match->params[0];
@@ -56,13 +45,6 @@ enum status execution_check_owner(struct state_view *view, struct bytes referenc
     return serial == owner
                ? STATUS_OK
                : error_set(err, STATUS_NOT_FOUND, "no such execution of this job; retention may have deleted it");
-}
-
-enum status execution_missing(const struct id *execution, struct error *err)
-{
-    char text[ID_TEXT_SIZE];
-    id_format(EXECUTION_ID_PREFIX, execution, text);
-    return error_set(err, STATUS_NOT_FOUND, "no execution %s; retention may have deleted it", text);
 }
 
 enum status execution_write(struct state_view *view, const struct id *execution, struct buffer *out, struct error *err)

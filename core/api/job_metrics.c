@@ -517,7 +517,7 @@ static bool write_family(const struct job_metrics *metrics, struct scheduler *sc
     const struct family *family = &families[at->family];
     int64_t value;
     if (at->serial == 0)
-        buffer_appendf(out, "# HELP %s %s\n# TYPE %s gauge\n", family->name, family->help, family->name);
+        metrics_head(out, family->name, "gauge", family->help);
     for (uint32_t i = place_of(metrics, at->serial); i < metrics->count; i++) {
         const struct figures *job = metrics->items[i];
         at->serial = job->serial;
@@ -543,8 +543,7 @@ bool job_metrics_write_health(const struct job_metrics *metrics, const struct he
                               struct buffer *out)
 {
     if (at->serial == 0)
-        buffer_append_string(
-            out, "# HELP chronos_job_health 1, with the job's health in the label.\n# TYPE chronos_job_health gauge\n");
+        metrics_head(out, "chronos_job_health", "gauge", "1, with the job's health in the label.");
     for (uint32_t i = place_of(metrics, at->serial); i < metrics->count; i++) {
         const struct figures *job = metrics->items[i];
         struct job_health health;
@@ -557,4 +556,9 @@ bool job_metrics_write_health(const struct job_metrics *metrics, const struct he
                            job->name, health_name(health.state));
     }
     return true;
+}
+
+void metrics_head(struct buffer *out, const char *name, const char *type, const char *help)
+{
+    buffer_appendf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }

@@ -30,4 +30,7 @@ bool job_metrics_write_health(const struct job_metrics *metrics, const struct he
                               struct state_view *view, struct job_metrics_place *at, size_t size_max,
                               struct buffer *out);
 
+/* The lines HELP and TYPE of any metric. */
+void metrics_head(struct buffer *out, const char *name, const char *type, const char *help);
+
 #endif

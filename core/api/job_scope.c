@@ -26,6 +26,24 @@ bool scope_has_job(struct state_view *view, uint64_t serial, const struct scope 
            state_selects_job(view, serial, (struct bytes){NULL, 0}, tags_of(scope));
 }
 
+/* The execution is the last parameter of both "/executions/:execution" and "/jobs/:job/executions/:execution". */
+enum status execution_parse(const struct route_match *match, struct id *ret, struct error *err)
+{
+    struct bytes text = match->params[match->param_count - 1];
+    if (id_parse(EXECUTION_ID_PREFIX, text.data, text.size, ret))
+        return STATUS_OK;
+    return error_set(err, STATUS_NOT_FOUND,
+                     "\"%.*s\" is not the id of an execution: " EXECUTION_ID_PREFIX "... and 26 digits",
+                     (int)(text.size < 64 ? text.size : 64), (const char *)text.data);
+}
+
+enum status execution_missing(const struct id *execution, struct error *err)
+{
+    char text[ID_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, execution, text);
+    return error_set(err, STATUS_NOT_FOUND, "no execution %s; retention may have deleted it", text);
+}
+
 bool scope_has_run(struct state_view *view, const struct id *execution, const struct scope *scope)
 {
     static _Thread_local struct open_run open;

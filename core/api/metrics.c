@@ -7,27 +7,22 @@
 #include "api/api_internal.h"
 #include "api/events.h"
 
-static void head(struct buffer *out, const char *name, const char *type, const char *help)
-{
-    buffer_appendf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
-}
-
 static void gauge(struct buffer *out, const char *name, const char *help, double value)
 {
-    head(out, name, "gauge", help);
+    metrics_head(out, name, "gauge", help);
     buffer_appendf(out, "%s %.15g\n", name, value);
 }
 
 static void counter(struct buffer *out, const char *name, const char *help, uint64_t value)
 {
-    head(out, name, "counter", help);
+    metrics_head(out, name, "counter", help);
     buffer_appendf(out, "%s %llu\n", name, (unsigned long long)value);
 }
 
 /* A summary without quantiles: count and total time. */
 static void duration(struct buffer *out, const char *name, const char *help, uint64_t count, uint64_t ns)
 {
-    head(out, name, "summary", help);
+    metrics_head(out, name, "summary", help);
     buffer_appendf(out, "%s_sum %.9g\n%s_count %llu\n", name, (double)ns / 1e9, name, (unsigned long long)count);
 }
 
@@ -35,7 +30,7 @@ static void histogram(struct buffer *out, const char *name, const char *help, co
 {
     uint64_t total = 0;
     uint32_t i = 0;
-    head(out, name, "histogram", help);
+    metrics_head(out, name, "histogram", help);
     for (; histogram->bounds_us[i] != HISTOGRAM_END; i++) {
         total += histogram->counts[i];
         buffer_appendf(out, "%s_bucket{le=\"%.9g\"} %llu\n", name, (double)histogram->bounds_us[i] / 1e6,
@@ -56,8 +51,9 @@ static uint32_t reachable_count(const struct cluster_status *status)
 
 static void clock_metrics(struct buffer *out, const struct cluster_status *status, bool agrees)
 {
-    head(out, "chronos_clock_ahead_seconds", "gauge",
-         "How far a member's clock is ahead of this node's. The leader reports all members, others the leader.");
+    metrics_head(
+        out, "chronos_clock_ahead_seconds", "gauge",
+        "How far a member's clock is ahead of this node's. The leader reports all members, others the leader.");
     for (uint32_t i = 0; i < status->member_count; i++)
         if (status->members[i].is_clock_known)
             buffer_appendf(out, "chronos_clock_ahead_seconds{node=\"%s\"} %.15g\n", status->members[i].name,
@@ -70,8 +66,8 @@ static void refusal_metrics(const struct api *api, struct buffer *out)
 {
     struct cluster_refusals refusals[CLUSTER_REFUSALS_MAX];
     uint32_t count = cluster_refusals(api->config.cluster, refusals);
-    head(out, "chronos_node_links_refused_total", "counter",
-         "Connections to the node link that were refused, by reason.");
+    metrics_head(out, "chronos_node_links_refused_total", "counter",
+                 "Connections to the node link that were refused, by reason.");
     for (uint32_t i = 0; i < count; i++)
         buffer_appendf(out, "chronos_node_links_refused_total{reason=\"%s\"} %llu\n", refusals[i].reason,
                        (unsigned long long)refusals[i].count);
@@ -143,15 +139,16 @@ static bool is_shown(const struct api *api, int reason)
 static void run_metrics(const struct api *api, struct buffer *out)
 {
     struct runner_stats stats;
-    head(out, "chronos_runs_total", "counter", "Runs that ended, by status.");
+    metrics_head(out, "chronos_runs_total", "counter", "Runs that ended, by status.");
     for (int status = RUN_SUCCESS; status < RUN_STATUS_COUNT; status++)
         buffer_appendf(out, "chronos_runs_total{status=\"%s\"} %llu\n", run_status_name((enum run_status)status),
                        (unsigned long long)api->runs_by_status[status]);
-    head(out, "chronos_messages_total", "counter", "Messages of notifiers that were sent or given up, by status.");
+    metrics_head(out, "chronos_messages_total", "counter",
+                 "Messages of notifiers that were sent or given up, by status.");
     for (int status = RUN_SUCCESS; status < RUN_STATUS_COUNT; status++)
         buffer_appendf(out, "chronos_messages_total{status=\"%s\"} %llu\n", run_status_name((enum run_status)status),
                        (unsigned long long)api->messages_by_status[status]);
-    head(out, "chronos_missed_runs_total", "counter", "Slots that were due and were not run, by reason.");
+    metrics_head(out, "chronos_missed_runs_total", "counter", "Slots that were due and were not run, by reason.");
     for (int reason = 1; reason < REASON_COUNT; reason++)
         if (is_shown(api, reason))
             buffer_appendf(out, "chronos_missed_runs_total{reason=\"%s\"} %llu\n", reason_name((enum reason)reason),
@@ -165,7 +162,8 @@ static void run_metrics(const struct api *api, struct buffer *out)
             stats.output_dropped_bytes);
     gauge(out, "chronos_executors_wedged", "Executor instances that do not return from a call.",
           (double)stats.wedged_instances);
-    head(out, "chronos_plugin_strikes_total", "counter", "Strikes of jobs whose runs crashed an executor here.");
+    metrics_head(out, "chronos_plugin_strikes_total", "counter",
+                 "Strikes of jobs whose runs crashed an executor here.");
     uint64_t strikes = 0;
     const char *plugin;
     for (uint32_t i = 0; (plugin = runner_strikes(api->config.runner, i, &strikes)) != NULL; i++)
@@ -201,7 +199,7 @@ static void http_metrics(const struct api *api, struct buffer *out)
     counter(out, "chronos_http_requests_total", "HTTP requests received.", stats.requests);
     histogram(out, "chronos_http_request_seconds", "Time from a complete HTTP request to the beginning of its answer.",
               &stats.request_times);
-    head(out, "chronos_http_responses_total", "counter", "HTTP answers, by class.");
+    metrics_head(out, "chronos_http_responses_total", "counter", "HTTP answers, by class.");
     for (int class = 1; class < 6; class ++)
         buffer_appendf(out, "chronos_http_responses_total{class=\"%dxx\"} %llu\n", class,
                        (unsigned long long)stats.responses_by_class[class]);
@@ -272,15 +270,15 @@ static void process_metrics(struct api *api, struct buffer *out)
 
 static void write_node(struct api *api, struct buffer *out)
 {
-    head(out, "chronos_build_info", "gauge", "Always 1; the version is in the label.");
+    metrics_head(out, "chronos_build_info", "gauge", "Always 1; the version is in the label.");
     buffer_appendf(out, "chronos_build_info{version=\"%s\"} 1\n", CHRONOS_VERSION);
-    head(out, "chronos_insecure", "gauge", "1 if this setting is insecure.");
+    metrics_head(out, "chronos_insecure", "gauge", "1 if this setting is insecure.");
     buffer_appendf(out, "chronos_insecure{what=\"http\"} %d\n", config_http_is_open(api->config.config) ? 1 : 0);
     buffer_appendf(out, "chronos_insecure{what=\"node_links\"} %d\n", config_raft_is_open(api->config.config) ? 1 : 0);
     buffer_appendf(out, "chronos_insecure{what=\"revocation_list\"} %d\n",
                    cluster_crl_is_old(api->config.cluster) ? 1 : 0);
-    head(out, "chronos_tls_certificate_expiry_time_seconds", "gauge",
-         "When this node's certificate ends, since 1970 UTC.");
+    metrics_head(out, "chronos_tls_certificate_expiry_time_seconds", "gauge",
+                 "When this node's certificate ends, since 1970 UTC.");
     int64_t expires_s = cluster_tls_expires_s(api->config.cluster);
     if (expires_s != INT64_MAX)
         buffer_appendf(out, "chronos_tls_certificate_expiry_time_seconds{what=\"node_links\"} %lld\n",

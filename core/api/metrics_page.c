@@ -107,14 +107,11 @@ static enum status read_health(void *data, struct state_view *view, struct buffe
     enum status status = attention_scan_read(&metrics->scan, view, err);
     if (status != STATUS_OK)
         return status;
-    buffer_append_string(out,
-                         "# HELP chronos_jobs_by_health Jobs with this health.\n# TYPE chronos_jobs_by_health gauge\n");
+    metrics_head(out, "chronos_jobs_by_health", "gauge", "Jobs with this health.");
     for (int state = 0; state < HEALTH_COUNT; state++)
         buffer_appendf(out, "chronos_jobs_by_health{health=\"%s\"} %u\n", health_name((enum health_state)state),
                        metrics->scan.counts.health[state]);
-    buffer_append_string(
-        out,
-        "# HELP chronos_notifier_failing 1 while the notifier can't deliver.\n# TYPE chronos_notifier_failing gauge\n");
+    metrics_head(out, "chronos_notifier_failing", "gauge", "1 while the notifier can't deliver.");
     return notifiers_walk_health(view, write_notifier, out, err);
 }
 

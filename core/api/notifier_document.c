@@ -45,19 +45,19 @@ static int64_t event_bits(const char *name)
 static int64_t read_events(const struct fields *fields, uint32_t level)
 {
     const cJSON *list = field_get(fields, "on"), *event;
-    const int64_t held = INT64_C(1) << EVENT_HELD;
-    int64_t tells = list == NULL ? event_bits(NULL) & ~(level < LEVEL_ROUNDS ? held : 0) : 0;
+    const int64_t blocked = INT64_C(1) << EVENT_BLOCKED, of_level_3 = blocked | INT64_C(1) << EVENT_HELD;
+    int64_t tells = list == NULL ? event_bits(NULL) & ~(level < LEVEL_ROUNDS ? of_level_3 : blocked) : 0;
     cJSON_ArrayForEach(event, list) {
         int64_t bit = cJSON_IsString(event) ? event_bits(event->valuestring) : 0;
         tells = bit != 0 && tells >= 0 ? tells | bit : -1;
     }
-    if (tells > 0 && (tells & held) != 0 && level < LEVEL_ROUNDS)
-        field_refuse(fields, "on", "\"held\" " JOB_NEEDS_LEVEL_3);
+    if (tells > 0 && (tells & of_level_3) != 0 && level < LEVEL_ROUNDS)
+        field_refuse(fields, "on", "\"%s\" " JOB_NEEDS_LEVEL_3, (tells & blocked) != 0 ? "blocked" : "held");
     if (tells > 0 && (list == NULL || cJSON_IsArray(list)))
         return tells | (level >= LEVEL_ROUNDS ? INT64_C(1) << EVENT_DELETED : 0);
     field_refuse(
         fields, "on",
-        "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\", \"silent\" and \"held\"");
+        "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\", \"silent\", \"held\" and \"blocked\"");
     return 0;
 }
 

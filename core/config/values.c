@@ -264,7 +264,7 @@ static const char *check_url(const char *text)
     if (text[scheme] == '\0' || text[scheme] == '/' || text[scheme] == ':')
         return "has no host";
     if (strchr(text, '@') != NULL)
-        return "must have no user and password; let a collector on this machine add them";
+        return "must have no user and password";
     return strpbrk(text, "?# \"\\") != NULL ? "must have no query, blanks and quotes" : NULL;
 }
 

@@ -81,6 +81,11 @@ static int show_begun(struct invocation *invocation, const cJSON *answer)
     int64_t total = member_int(answer, "total", 0);
     if (invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", id != NULL ? id : "?");
+    else if (id == NULL)
+        buffer_append_string(
+            &invocation->out,
+            "0 runs: the job has no due time in this span that lacks a successful run. --include-done runs\n"
+            "such times again. For a job that runs after another, backfill that one, or replay its failed run.\n");
     else
         buffer_appendf(&invocation->out, "%s began: %" PRId64 " run%s; chronosctl job backfill %s shows its progress\n",
                        id != NULL ? id : "?", total, total == 1 ? "" : "s", invocation->arguments.operands[0]);

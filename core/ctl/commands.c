@@ -59,8 +59,7 @@ static const struct flag job_flags[] = {
     {"end-at", 0, FLAG_TEXT, "TIME", "the schedule runs the job only before this time"},
     {"max-runs", 0, FLAG_NUMBER, "N", "the job is disabled after so many runs by the schedule"},
     {"disable-on-failure", 0, FLAG_NUMBER, "N", "the job is disabled after so many failed runs in a row"},
-    {"after-last", 0, FLAG_TEXT, "WHAT",
-     "after its last time or run the job is disabled: disable (default), delete or delete_on_success"},
+    {"after-last", 0, FLAG_TEXT, "WHAT", "after its last time or run: disable (default), delete or delete_on_success"},
     {"jitter", 0, FLAG_DURATION, "DURATION", "delay each scheduled start by up to this time"},
     {"exclude", 0, FLAG_LIST, "CALENDAR", "do not run at times in this calendar; repeatable"},
     {"only", 0, FLAG_LIST, "CALENDAR", "run only at times in this calendar; repeatable"},
@@ -214,7 +213,7 @@ static const struct flag variable_flags[] = {
 static const struct flag variable_rotate_flags[] = {CHECK_ONLY, END};
 static const struct flag notifier_flags[] = {
     {"on", 0, FLAG_LIST, "EVENT[,EVENT...]",
-     "failed, recovered, missed, running_too_long, silent or held (default: all of them)"},
+     "failed, recovered, missed, running_too_long, silent, held or blocked (default: all but blocked)"},
     TAG_OF_JOBS,
     {"slack", 0, FLAG_TEXT, "URL", "incoming webhook of Slack"},
     {"teams", 0, FLAG_TEXT, "URL", "incoming webhook of Microsoft Teams"},
@@ -480,8 +479,8 @@ static const struct command commands[] = {
     {"job", "enable", "JOB...", 1, ARGUMENTS_MAX, NULL, run_job_enable, "Run jobs by their schedules again",
      "Times that passed while a job was disabled do not count as missed.\n"},
     {"job", "disable", "JOB...", 1, ARGUMENTS_MAX, NULL, run_job_disable, "Stop running jobs by their schedules",
-     "Runs that have started continue. Those that wait for their turn are skipped, unless somebody asked for them. You can still\n"
-     "trigger the jobs.\n"},
+     "Runs that have started continue. Those that wait for their turn are skipped, unless somebody asked for them.\n"
+     "You can still trigger the jobs.\n"},
     {"job", "renew-ping-url", "JOB...", 1, ARGUMENTS_MAX, NULL, run_job_renew_ping_url, "Give jobs another ping URL",
      "The old URL stops working at once.\n"},
     {"job", "upcoming", "JOB", 1, 1, upcoming_flags, run_job_upcoming, "Show when a job runs next",

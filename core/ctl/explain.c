@@ -49,24 +49,47 @@ static int ask_about(struct invocation *invocation, const char *reference, const
     return ask(invocation, reference, at, ret);
 }
 
+/* Replaces *answer, of which `at` may be a member. `at` NULL: it stays. */
+static int ask_again(struct invocation *invocation, const char *reference, const char *at, cJSON **answer)
+{
+    cJSON *before = *answer;
+    if (at == NULL)
+        return EXIT_CODE_OK;
+    int code = ask(invocation, reference, at, answer);
+    cJSON_Delete(before);
+    return code;
+}
+
+/* For a job without a schedule. */
+static int ask_about_newest_run(struct invocation *invocation, const char *reference, cJSON **answer)
+{
+    struct buffer path;
+    cJSON *list;
+    api_path(&path, "jobs", reference, "/executions");
+    int code = rest_list(invocation, path.data, "executions", 1, &list);
+    buffer_deinit(&path);
+    if (code != EXIT_CODE_OK) {
+        cJSON_Delete(*answer);
+        return code;
+    }
+    const cJSON *run = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(list, "executions"), 0);
+    code = ask_again(invocation, reference, member_string(run, "scheduled_time"), answer);
+    cJSON_Delete(list);
+    return code;
+}
+
 /* Without a time, the question is about the latest one at which the job was due. */
 static int ask_about_latest(struct invocation *invocation, const char *reference, cJSON **ret)
 {
     char at[TIME_TEXT_SIZE];
-    cJSON *answer;
     time_format(invocation->now_ms, at);
-    int code = ask(invocation, reference, at, &answer);
+    int code = ask(invocation, reference, at, ret);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *first = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "answers"), 0);
+    const cJSON *first = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(*ret, "answers"), 0);
     const char *before = member_string(first, "before");
-    if (before == NULL || strlen(before) >= sizeof at) {
-        *ret = answer;
-        return EXIT_CODE_OK;
-    }
-    (void)snprintf(at, sizeof at, "%s", before);
-    cJSON_Delete(answer);
-    return ask(invocation, reference, at, ret);
+    return before != NULL || member_string(first, "after") != NULL ? ask_again(invocation, reference, before, ret)
+                                                                   : ask_about_newest_run(invocation, reference, ret);
 }
 
 /* --- text --- */

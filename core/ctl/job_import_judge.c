@@ -110,6 +110,9 @@ static int judge_present(struct import *import, size_t at, const char *path, cJS
     item->fate = FATE_SKIP;
     if (import->on_conflict == ON_CONFLICT_SKIP && !item->was_sent)
         return EXIT_CODE_OK;
+    item->fate = FATE_UNCHANGED;
+    if (job->kind != KIND_JOB && job->kind != KIND_VARIABLE && !item->was_sent && job_is_equal(job->json, present))
+        return EXIT_CODE_OK; /* a token for some jobs exports these, and may not write them */
     item->fate = FATE_FAIL;
     if (has_masks(import, job, present))
         return EXIT_CODE_OK;

@@ -83,7 +83,7 @@ int show_item_done(struct invocation *invocation, enum kind kind, const cJSON *i
             append_exact_time(invocation, next, &line);
         }
         if (ping != NULL) /* the work of the job needs it */
-            buffer_appendf(&line, ", reports to %s%s", client_server(invocation->client), ping);
+            buffer_appendf(&line, ", reports to %s%s", ping[0] == '/' ? client_server(invocation->client) : "", ping);
     }
     text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
     buffer_append_char(&invocation->out, '\n');
@@ -468,6 +468,7 @@ static int post_to_job(struct invocation *invocation, const char *text, const ch
     if (code != EXIT_CODE_OK)
         return code;
     code = show_job_done(invocation, job, done);
+    show_warnings(member_string(job, "name"), cJSON_GetObjectItemCaseSensitive(job, "warnings"));
     if (strcmp(action, "/enable") == 0 && show_health(job) != NULL && strcmp(show_health(job), "paused") == 0)
         complain(NULL, "job \"%s\" stays paused: see `chronosctl pause list`", member_string(job, "name"));
     cJSON_Delete(job);

@@ -26,6 +26,7 @@ static const struct {
 } kinds[] = {
     {"failed", "run failed", "runs failed"},
     {"held", "job is held", "jobs are held"},
+    {"blocked", "job is blocked", "jobs are blocked"},
     {"missed", "job missed runs", "jobs missed runs"},
     {"silent", "job had no success for too long", "jobs had no success for too long"},
     {"running_too_long", "run takes too long", "runs take too long"},
@@ -109,8 +110,8 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         append_failure(out, event);
     } else if (strcmp(kind, "recovered") == 0) {
         buffer_append_string(out, text_of(event, "execution")[0] != '\0' ? " succeeded again" : " is ok again");
-    } else if (strcmp(kind, "held") == 0) {
-        buffer_append_string(out, " is held");
+    } else if (strcmp(kind, "held") == 0 || strcmp(kind, "blocked") == 0) {
+        buffer_appendf(out, " is %s", kind);
     } else if (strcmp(kind, "deleted") == 0) {
         buffer_append_string(out, " was deleted");
     } else if (strcmp(kind, "missed") == 0 && count > 1) {

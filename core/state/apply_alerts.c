@@ -40,6 +40,41 @@ enum status forget_alerts(struct apply *a, uint64_t notifier)
     return apply_delete_range(a, STATE_ALERTS, KEY_BYTES(from), KEY_BYTES(to));
 }
 
+/* The next notifier after *notifier that has alerts. NOT_FOUND: there is none. */
+static enum status next_notifier(struct apply *a, uint64_t *notifier)
+{
+    struct alert_key at = alert_key(*notifier + 1, 0);
+    struct store_cursor cursor;
+    struct bytes key, row;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_ALERTS], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table alerts");
+    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, KEY_BYTES(at), &key, &row, a->err);
+    if (!status && key.size != sizeof at.bytes)
+        status = STATUS_NOT_FOUND;
+    if (!status)
+        *notifier = load_be64(key.data);
+    store_cursor_close(&cursor);
+    return status;
+}
+
+enum status alerts_keep_name(struct apply *a, uint64_t serial, const char *name)
+{
+    uint64_t notifier = 0;
+    enum status status = STATUS_OK;
+    while (!status && notifier < UINT64_MAX && !(status = next_notifier(a, &notifier))) {
+        struct alert_row alert;
+        status = load_alert(a, notifier, serial, &alert);
+        if (status || strcmp(alert.job_name, name) == 0) {
+            status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
+            continue;
+        }
+        (void)snprintf(alert.job_name, sizeof alert.job_name, "%s", name);
+        status = save_alert(a, notifier, serial, &alert);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 /* --- messages --- */
 
 static bool closes(int64_t event)
@@ -163,8 +198,7 @@ static enum status owe_one(struct apply *a, const struct owed *owed)
     if (status && status != STATUS_NOT_FOUND)
         return status;
     bool can_close = !status && health.troubles == 0;
-    int64_t events =
-        owed->events & (can_close ? 1 << EVENT_RECOVERED | 1 << EVENT_DELETED : health.troubles & ~TROUBLE_BLOCKED);
+    int64_t events = owed->events & (can_close ? 1 << EVENT_RECOVERED | 1 << EVENT_DELETED : health.troubles);
     if (!id_is_zero(&alert.message) || (events == 0 && (owed->events != 0 || !can_close))) {
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;

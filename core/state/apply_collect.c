@@ -198,6 +198,42 @@ static enum status repair(struct collection *c, int64_t on, bool *ret)
     return decide(c, &survey, own_ms > blocked_ms ? own_ms : blocked_ms);
 }
 
+/* --- a parent that does not come --- */
+
+/* *ret: a disabled job on whose schedule a parent depends that the collection lacks; 0: none. */
+static enum status find_stopped(struct collection *c, uint64_t *ret)
+{
+    uint64_t parent = 0, source = 0;
+    enum status status = STATUS_OK;
+    *ret = 0;
+    for (int i = 0; i < EVENTS_LISTED_MAX && !status && *ret == 0; i++) {
+        struct link_row link;
+        struct job_spec spec;
+        status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent);
+        if (!status)
+            status = need_parent_link(c->a, c->serial, parent, &link);
+        if (status || link.round == c->tally.round || link.on == LINK_ON_FAILED)
+            continue;
+        status = find_source(c->a, parent, &source);
+        if (!status && source != 0 && !(status = glance_spec(c->a, source, &spec)) && !spec.enabled)
+            *ret = source;
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* A parent ends again, so its collected end is lost to the join. If a disabled job is the cause, the join is skipped,
+ * and goes on collecting. */
+static enum status skip_if_stopped(struct collection *c)
+{
+    const struct step *arrived = &c->arrival->step;
+    struct survey survey = {.verdict = VERDICT_BLOCKED};
+    enum status status = (arrived->row.flags & ROUND_IS_MANUAL) == 0 ? find_stopped(c, &survey.parent) : STATUS_OK;
+    if (status || survey.parent == 0)
+        return status ? status : save_tally(c->a, c->serial, &c->tally);
+    survey.end = step_end_of(survey.parent, RUN_SKIPPED, REASON_DISABLED);
+    return decide(c, &survey, arrived->row.scheduled_ms);
+}
+
 enum status collect_end(struct apply *a, const struct arrival *arrival, uint64_t serial, uint32_t parent_count)
 {
     const struct step *arrived = &arrival->step;
@@ -222,5 +258,7 @@ enum status collect_end(struct apply *a, const struct arrival *arrival, uint64_t
         status = wait_for_nearer(&c);
     if (status)
         return status;
-    return c.tally.collected >= parent_count ? complete(&c) : save_tally(a, serial, &c.tally);
+    if (c.tally.collected >= parent_count)
+        return complete(&c);
+    return link.round == c.tally.round ? skip_if_stopped(&c) : save_tally(a, serial, &c.tally);
 }

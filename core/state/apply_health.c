@@ -76,6 +76,12 @@ struct event_row health_event(const struct apply *a, uint64_t serial, const stru
         event.scheduled_ms = health->missed.since_ms;
         event.count = health->missed.count;
         event.executions = run_of(&health->missed.execution);
+    } else if (kind == EVENT_BLOCKED) {
+        event.status = RUN_SKIPPED;
+        event.reason = REASON_PARENT;
+        event.scheduled_ms = health->blocked.scheduled_ms;
+        event.executions = run_of(&health->blocked.execution);
+        event.error = texts_one(health->blocked.error);
     } else if (kind == EVENT_RUNNING_TOO_LONG) {
         event.status = RUN_RUNNING;
         event.executions = run_of(&health->slow.execution);
@@ -284,6 +290,16 @@ enum status health_miss(struct apply *a, uint64_t serial, const struct decided_r
         return status;
     set_missed(&health, range);
     health.missed.is_followed = is_followed;
+    return save_health(a, serial, &health);
+}
+
+enum status health_unblock(struct apply *a, uint64_t serial, int64_t scheduled_ms)
+{
+    struct health_row health;
+    enum status status = load_health(a, serial, &health);
+    if (status || (health.troubles & TROUBLE_BLOCKED) == 0 || scheduled_ms < health.blocked.scheduled_ms)
+        return status;
+    CLEAR(&health, TROUBLE_BLOCKED, blocked);
     return save_health(a, serial, &health);
 }
 

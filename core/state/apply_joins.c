@@ -56,7 +56,8 @@ enum status step_skip(struct apply *a, struct step *step, enum step_verdict verd
     char why[ERROR_TEXT_SIZE];
     if (verdict == VERDICT_NOT_PLANNED) {
         step->row.end = (struct step_end){.status = RUN_SKIPPED, .reason = REASON_PARENT, .is_planned = 1};
-        return STATUS_OK;
+        bool is_needless = end->status == RUN_SUCCESS && (step->row.flags & ROUND_IS_OLD) == 0; /* by `on: failed` */
+        return is_needless ? health_unblock(a, step->serial, step->row.scheduled_ms) : STATUS_OK;
     }
     enum status status = describe_parent(a, parent, end, why);
     if (status)
@@ -224,9 +225,13 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
     const struct step *arrived = &arrival->step;
     struct job_spec spec;
     struct step step;
+    bool is_apart = false;
     enum status status = peek_spec(a, serial, &spec);
-    if (!status)
-        status = load_step(a, &arrived->round, serial, &step);
+    if (!status && !run_status_is_failure((enum run_status)arrived->row.end.status))
+        status = is_fallback(a, &spec, &is_apart);
+    if (status || is_apart)
+        return status;
+    status = load_step(a, &arrived->round, serial, &step);
     bool is_new = status == STATUS_NOT_FOUND;
     if (status && !is_new)
         return status;

@@ -12,6 +12,20 @@ bool spec_has_schedule(const struct job_spec *spec)
     return spec->schedule_count > 0 && strcmp(spec->schedules[0], "@manually") != 0;
 }
 
+enum status is_fallback(struct apply *a, const struct job_spec *spec, bool *ret)
+{
+    const uint64_t serial = spec->serial;
+    struct link_row link = {.on = 0};
+    uint64_t parent;
+    enum status status = spec->rules.depends_count == 1 && spec_has_schedule(spec)
+                             ? next_link(a, LINK_PARENT, serial, 0, &parent)
+                             : STATUS_NOT_FOUND;
+    if (!status)
+        status = need_parent_link(a, serial, parent, &link);
+    *ret = link.on == LINK_ON_FAILED;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 enum status find_source(struct apply *a, uint64_t serial, uint64_t *ret)
 {
     enum status status = STATUS_OK;
@@ -71,8 +85,11 @@ static enum status enter(struct apply *a, struct search *search, uint64_t serial
     search->is_reached = !status && step.row.origin == search->from->row.origin;
     if ((status && status != STATUS_NOT_FOUND) || search->is_reached)
         return status;
+    bool is_apart = false;
     status = glance_spec(a, serial, &spec);
-    if (status || spec.rules.depends_count == 0)
+    if (!status)
+        status = is_fallback(a, &spec, &is_apart);
+    if (status || is_apart || spec.rules.depends_count == 0)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     return push(a, search, serial, spec.rules.depends_any != 0);
 }

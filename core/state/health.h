@@ -13,7 +13,7 @@ enum trouble {
     TROUBLE_SLOW = 1 << EVENT_RUNNING_TOO_LONG,
     TROUBLE_SILENT = 1 << EVENT_SILENT,
     TROUBLE_HELD = 1 << EVENT_HELD,
-    TROUBLE_BLOCKED = 1 << EVENT_DEPENDENTS, /* no notifier reports it: the parent's alert does */
+    TROUBLE_BLOCKED = 1 << EVENT_BLOCKED,
 };
 /* The event for the most serious of these troubles, in the order of health. NONE: there is none to report. */
 enum job_event trouble_worst(int64_t troubles);

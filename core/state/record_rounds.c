@@ -167,8 +167,8 @@ const char *step_end_words(const struct step_end *end)
 
 enum job_event trouble_worst(int64_t troubles)
 {
-    static const enum job_event order[] = {EVENT_HELD, EVENT_RUNNING_TOO_LONG, EVENT_FAILED, EVENT_MISSED,
-                                           EVENT_SILENT};
+    static const enum job_event order[] = {EVENT_HELD,    EVENT_RUNNING_TOO_LONG, EVENT_FAILED,
+                                           EVENT_BLOCKED, EVENT_MISSED,           EVENT_SILENT};
     for (size_t i = 0; i < COUNT(order); i++)
         if ((troubles >> order[i] & 1) != 0)
             return order[i];

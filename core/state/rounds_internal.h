@@ -97,6 +97,9 @@ must_use enum status collect_end(struct apply *a, const struct arrival *arrival,
 /* Whether the round of `from` gets to the job: through any parent of an `any` job, through all parents of others. */
 must_use enum status round_reaches(struct apply *a, const struct step *from, uint64_t serial, bool *ret);
 bool spec_has_schedule(const struct job_spec *spec);
+/* A job with a schedule that also runs when its one parent fails. It belongs to the parent's round only then, so that
+ * joins below it otherwise collect its scheduled runs. */
+must_use enum status is_fallback(struct apply *a, const struct job_spec *spec, bool *ret);
 /* The job itself if it has a schedule, or else the nearest job above it that has one. *ret 0: none. */
 must_use enum status find_source(struct apply *a, uint64_t serial, uint64_t *ret);
 
@@ -120,6 +123,8 @@ must_use enum status count_job_result(struct apply *a, uint64_t serial, struct j
                                       const struct job_result *result);
 /* `is_followed`: a later due time gets a run. */
 must_use enum status health_miss(struct apply *a, uint64_t serial, const struct decided_range *range, bool is_followed);
+/* The job is not needed in the round of this time, so an earlier round blocks it no longer. */
+must_use enum status health_unblock(struct apply *a, uint64_t serial, int64_t scheduled_ms);
 must_use enum status health_quarantine(struct apply *a, uint64_t serial, const char *why);
 /* A run has passed warn_after, or such a run has ended. */
 must_use enum status health_set_slow(struct apply *a, const struct open_run *run, bool is_slow);
@@ -139,6 +144,8 @@ must_use enum status alert_send(struct apply *a, uint64_t notifier, const struct
                                 char ret_key[JOB_NAME_TEXT_SIZE], bool *ret_is_first);
 must_use enum status alerts_end_message(struct apply *a, const struct open_run *message, const struct run_end *end);
 must_use enum status forget_alerts(struct apply *a, uint64_t notifier);
+/* The job is being deleted: its alerts keep its last name for the event `deleted`. */
+must_use enum status alerts_keep_name(struct apply *a, uint64_t serial, const char *name);
 
 /* --- apply_pauses.c --- */
 

@@ -193,7 +193,8 @@ must_use enum status link_row_decode(struct bytes row, struct link_row *ret, str
     X(LAST, "last")             /* a job has had its last run, and is to be deleted */                                 \
     X(START, "start")           /* all that a job depends on has ended as asked: it is to run */                       \
     X(HELD, "held")                                                                                                    \
-    X(DELETED, "deleted") /* closes the alert of a job that is gone */
+    X(DELETED, "deleted") /* closes the alert of a job that is gone */                                                 \
+    X(BLOCKED, "blocked")
 #define X(symbol, text) EVENT_##symbol,
 enum job_event { EVENT_TABLE(X) EVENT_COUNT };
 #undef X

@@ -132,7 +132,7 @@ static void test_sentences(void **state)
         const char *sentence = reason_sentence((enum reason)i);
         char row[64], cell[512];
         (void)snprintf(row, sizeof row, "\n| `%s` |", reason_name((enum reason)i));
-        const char *at = strstr(text.data, row);
+        const char *at = strstr(strstr(text.data, "## All reasons"), row);
         if (at == NULL)
             fail_msg("docs/when-jobs-fail.md lacks the reason %s", reason_name((enum reason)i));
         at = strchr(at + strlen(row), '|') + 2; /* behind "shown for" */

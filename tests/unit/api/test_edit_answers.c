@@ -69,7 +69,7 @@ static void test_a_run_on_each_node(void **state)
     expect(201, "\"placement\":\"all\"");
     ask(METHOD_POST, "/api/v1/jobs/b/trigger", NULL, NULL);
     expect(202, "\"reason\":\"no_node\",\"node_id\":null");
-    expect(202, "\"error\":null,\"executions\":[\"exec_");
+    expect(202, "\",\"executions\":[\"exec_");
     expect(202, "\"]}");
 }
 

@@ -49,7 +49,9 @@ static void failing_jobs(void **state)
     (void)state;
     struct id a = make_job("a"), b = make_job("b");
     ask(METHOD_GET, ATTENTION, NULL, NULL);
-    expect(200, "{\"attention\":[],\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":0}}");
+    expect(
+        200,
+        "{\"attention\":[],\"notifiers\":[],\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":0,\"health\":{");
     run(&a, RUN_SUCCESS, "");
     run(&a, RUN_FAILED, "first\n");
     run(&b, RUN_FAILED, "");
@@ -58,13 +60,14 @@ static void failing_jobs(void **state)
     ask(METHOD_GET, ATTENTION, NULL, NULL);
     expect(200, "{\"attention\":[{\"job_id\":\"job_");
     expect(200, "\"job_name\":\"a\",\"executor\":\"shell\",\"typical_ms\":2000,\"kind\":\"failing\"");
-    expect(200, "\"count\":2,\"execution\":{\"id\":\"exec_");
+    expect(200, "\"count\":2,\"health\":{\"state\":\"failing\",\"reason\":\"failed 2 times in a row\"");
+    expect(200, "},\"execution\":{\"id\":\"exec_");
     expect(200, "\"last_error\":\"FATAL: \\\"no\\\" clients\",\"running_again\":null,\"changed_before\":null");
     expect(200, "\"job_name\":\"b\",\"executor\":\"shell\",\"typical_ms\":null");
-    expect(200, "\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":2}");
+    expect(200, "\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":2,\"health\":{");
     assert_null(strstr(world.answer.body, "\"output\""));
     ask(METHOD_GET, ATTENTION "?limit=1", NULL, NULL);
-    expect(200, "\"attention\":2}}");
+    expect(200, "\"attention\":2,\"health\":{");
     assert_null(strstr(world.answer.body, "\"job_name\":\"b\""));
     struct id again = start_run(&a);
     ask(METHOD_GET, "/api/v1/jobs/a/attention", NULL, NULL);
@@ -76,7 +79,9 @@ static void failing_jobs(void **state)
     expect(200, "{\"attention\":null,\"typical_ms\":");
     ask(METHOD_POST, "/api/v1/jobs/b/disable", NULL, NULL);
     ask(METHOD_GET, ATTENTION, NULL, NULL);
-    expect(200, "{\"attention\":[],\"counts\":{\"jobs\":2,\"enabled\":1,\"running\":0,\"attention\":0}}");
+    expect(
+        200,
+        "{\"attention\":[],\"notifiers\":[],\"counts\":{\"jobs\":2,\"enabled\":1,\"running\":0,\"attention\":0,\"health\":{");
 }
 
 /* The same after a start, when the index does not know the first failure. */
@@ -117,14 +122,14 @@ static void slow_runs(void **state)
     expect(200, "\"kind\":\"slow\"");
     expect(200, "\"execution\":{\"id\":\"exec_");
     expect(200, "\"status\":\"running\"");
-    expect(200, "\"running\":1,\"attention\":1}");
+    expect(200, "\"running\":1,\"attention\":1,\"health\":{");
     struct id b = make_job("b");
     run(&b, RUN_SUCCESS, "");
     (void)start_run(&b); /* no other reason */
     world.wall_ms = world.f->now_ms + 11000;
     ask(METHOD_GET, ATTENTION, NULL, NULL);
     expect(200, "\"job_name\":\"b\"");
-    expect(200, "\"running\":2,\"attention\":2}");
+    expect(200, "\"running\":2,\"attention\":2,\"health\":{");
 }
 
 static uint64_t make_nightly(void)
@@ -154,13 +159,15 @@ static void drop(uint64_t serial, int64_t first_ms, int64_t last_ms, uint64_t co
 static void missed_times(void **state)
 {
     (void)state;
+    fixture_raise_to_rounds(world.f);
     uint64_t serial = make_nightly();
     int64_t first_ms = world.f->now_ms + HOUR_MS;
     drop(serial, first_ms, first_ms + 2 * HOUR_MS, 3, REASON_CATCHUP_WINDOW);
     for (int i = 0; i < 2; i++) { /* the same after a start */
         ask(METHOD_GET, ATTENTION, NULL, NULL);
         expect(200, "\"kind\":\"missed\"");
-        expect(200, "\"count\":3,\"execution\":null,\"last_error\":null");
+        expect(200, "\"count\":3,\"health\":{\"state\":\"missed\"");
+        expect(200, "},\"execution\":null,\"last_error\":null");
         expect(200, "\"detail\":\"no_leader\",\"placement\":\"any\"");
         api_reloaded(world.api, state_applied(world.f->state));
     }
@@ -285,7 +292,7 @@ static void only_the_jobs_of_the_scope(void **state)
     ask_timeline(begin_ms, begin_ms + HOUR_MS, HOUR_MS);
     expect_bucket(begin_ms, "\"success\":0,\"running\":0,\"failed\":2,\"missed\":0,\"due\":0");
     ask(METHOD_GET, ATTENTION, NULL, NULL);
-    expect(200, "\"counts\":{\"jobs\":1,\"enabled\":1,\"running\":0,\"attention\":1}}");
+    expect(200, "\"counts\":{\"jobs\":1,\"enabled\":1,\"running\":0,\"attention\":1,\"health\":{");
     assert_null(strstr(world.answer.body, "\"job_name\":\"a\""));
     ask(METHOD_GET, "/api/v1/jobs/a/attention", NULL, NULL);
     expect(404, NULL);
@@ -304,9 +311,9 @@ static void the_job_of_the_backups(void **state)
     (void)make_job("a");
     run(&backup, RUN_FAILED, "");
     ask(METHOD_GET, ATTENTION, NULL, NULL);
-    expect(200, "\"counts\":{\"jobs\":1,\"enabled\":1,\"running\":0,\"attention\":1}}");
+    expect(200, "\"counts\":{\"jobs\":1,\"enabled\":1,\"running\":0,\"attention\":1,\"health\":{");
     ask(METHOD_GET, "/api/v1/jobs?overview=true", NULL, NULL);
-    expect(200, "\"counts\":{\"all\":1,\"attention\":0,\"running\":0,\"paused\":0}");
+    expect(200, "\"counts\":{\"all\":1,\"attention\":0,\"running\":0,\"paused\":0,\"health\":{");
 }
 
 /* Nobody asks again for the lines of an output that is too long for an answer. */
@@ -391,7 +398,7 @@ static void jobs_by_state(void **state)
     ask(METHOD_POST, "/api/v1/jobs/d/disable", NULL, NULL);
     expect(200, NULL);
     ask(METHOD_GET, LIST, NULL, NULL);
-    expect(200, "\"counts\":{\"all\":4,\"attention\":2,\"running\":1,\"paused\":1}");
+    expect(200, "\"counts\":{\"all\":4,\"attention\":2,\"running\":1,\"paused\":1,\"health\":{");
     expect(200, "\"tags\":[\"env=prod\",\"team=etl\"]");
     expect(200, "\"typical_ms\":2000,");
     expect(200, "\"recent\":[{\"id\":\"exec_");

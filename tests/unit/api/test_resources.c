@@ -130,7 +130,7 @@ static void locks_have_a_capacity(void **state)
     (void)snprintf(body, sizeof body, "{\"capacity\":%d}", LOCK_CAPACITY_MAX);
     ask(METHOD_PUT, "/api/v1/locks/disk", NULL, body);
     expect(201, "{\"name\":\"disk\",\"capacity\":1000,\"version\":1,");
-    expect(201, "\"holders\":[]}");
+    expect(201, "\"holders\":[],\"waiters\":[]}");
 }
 
 static void pauses_are_checked(void **state)
@@ -281,7 +281,7 @@ static void notifiers_are_no_jobs_for_users(void **state)
     assert_int_equal(state_find_job(&view, "notifier:ops", 12, &id, &err), STATUS_OK);
     assert_int_equal(state_get_job(&view, &id, &row, &err), STATUS_OK);
     assert_int_equal(state_get_spec(&view, row.serial, &spec, &err), STATUS_OK);
-    assert_int_equal(spec.rules.tells, 1 << EVENT_FAILED | 1 << EVENT_MISSED);
+    assert_int_equal(spec.rules.tells, 1 << EVENT_FAILED | 1 << EVENT_MISSED | 1 << EVENT_DELETED);
     assert_string_equal(spec.rules.tells_of.data, "team=a");
     assert_int_equal(spec.retry.max_attempts, 5);
     assert_int_equal(spec.concurrency, CONCURRENCY_ALLOW);

@@ -285,12 +285,12 @@ static void locks_show_the_own_runs(void **state)
 {
     (void)state;
     ask(METHOD_PUT, "/api/v1/locks/disk", NULL, "{\"capacity\":2}");
-    world.f->unchecked = true; /* the runs do not say that they hold it */
-    for (int i = 0; i < 2; i++) {
-        const struct id *run = i == 0 ? &own_run : &other_run;
-        struct holder_key key = holder_key("disk", run);
-        put_raw(world.f, "holders", key.bytes, key.size, "\1", 1);
-    }
+    ask(METHOD_PATCH, "/api/v1/jobs/etl-own", NULL, "{\"locks\":[\"disk\"]}");
+    ask(METHOD_PATCH, "/api/v1/jobs/other", NULL, "{\"locks\":[\"disk\"]}");
+    const struct placement_node node = node_up(world.f, "n1", 1);
+    (void)cancel(world.f, &other_run, REASON_USER);
+    other_run = start_run("/api/v1/jobs/other/trigger");
+    assert_int_equal(assign(world.f, &other_run, 0, &node).status, STATUS_OK); /* it holds, and the own run waits */
     ask(METHOD_GET, "/api/v1/locks/disk", NULL, NULL);
     char own[ID_TEXT_SIZE], other[ID_TEXT_SIZE];
     id_format(EXECUTION_ID_PREFIX, &own_run, own);

@@ -1,4 +1,5 @@
 #include "base/buffer.h"
+#include "base/limits.h"
 
 #include <stdlib.h>
 
@@ -321,6 +322,28 @@ static void writes_decimal_numbers(void **state)
     buffer_deinit(&b);
 }
 
+static void expect_last_lines(const char *text, size_t skipped, size_t size)
+{
+    const struct bytes lines = text_last_lines(text, MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MAX);
+    assert_ptr_equal(lines.data, text + skipped);
+    assert_int_equal(lines.size, size);
+}
+
+static void last_lines_have_two_limits(void **state)
+{
+    char line[MESSAGE_OUTPUT_MAX + 2] = "";
+    (void)state;
+    expect_last_lines("\n \n", 0, 0);
+    expect_last_lines("0\n1\n2\n3\n4\n5\n6\n7\n8\n9\r\n\n", 0, 19);
+    expect_last_lines("0\n1\n2\n3\n4\n5\n6\n7\n8\n9\nx", 2, 19);
+    memset(line, 'x', MESSAGE_OUTPUT_MAX);
+    expect_last_lines(line, 0, MESSAGE_OUTPUT_MAX);
+    line[MESSAGE_OUTPUT_MAX] = 'x';
+    expect_last_lines(line, 1, MESSAGE_OUTPUT_MAX);
+    memcpy(line, "\xc3\xa4", 2);
+    expect_last_lines(line, 2, MESSAGE_OUTPUT_MAX - 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -336,6 +359,7 @@ int main(void)
         cmocka_unit_test(misuse_aborts),
         cmocka_unit_test(steal_hands_over),
         cmocka_unit_test(utf8_is_cut_between_characters),
+        cmocka_unit_test(last_lines_have_two_limits),
         cmocka_unit_test(utf8_accepts_the_edges),
         cmocka_unit_test(utf8_refuses),
         cmocka_unit_test(utf8_is_checked_behind_words_of_ascii),

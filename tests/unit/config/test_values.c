@@ -11,6 +11,8 @@
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
+#define SIXTY_TWO "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+
 static void test_texts(void **state)
 {
     (void)state;
@@ -67,8 +69,10 @@ static void test_texts(void **state)
          "chronos.yaml:1: tracing.otlp_endpoint: must begin with http:// or https://"},
         {"tracing: {otlp_endpoint: 'https://'}", "chronos.yaml:1: tracing.otlp_endpoint: has no host"},
         {"tracing: {otlp_endpoint: 'https://me:secret@example.org'}",
-         "chronos.yaml:1: tracing.otlp_endpoint: must have no user and password; let a collector on this machine add "
-         "them"},
+         "chronos.yaml:1: tracing.otlp_endpoint: must have no user and password"},
+        {"server: {public_url: 'http://" SIXTY_TWO SIXTY_TWO SIXTY_TWO SIXTY_TWO
+         "x'}", /* one more than PUBLIC_URL_MAX */
+         "chronos.yaml:1: server.public_url: is longer than 255 bytes"},
         {"tracing: {otlp_endpoint: 'http://example.org/?a=b'}",
          "chronos.yaml:1: tracing.otlp_endpoint: must have no query, blanks and quotes"},
         {"metrics: {jobs_max: 100001}", /* one more than METRICS_JOBS_MAX */

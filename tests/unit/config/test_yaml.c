@@ -303,7 +303,8 @@ static void test_unknown_keys_name_the_nearest_and_the_place(void **state)
         {"raft: {}\n", "chronos.yaml:1: raft: unknown key; \"raft\" belongs under cluster"},
         {"server: {logging: {}}\n", "chronos.yaml:1: server.logging: unknown key; \"logging\" belongs under the top "
                                     "level"},
-        {"server: {xyz: {}}\n", "chronos.yaml:1: server.xyz: unknown key; known here are: http, shutdown_timeout"},
+        {"server: {xyz: {}}\n",
+         "chronos.yaml:1: server.xyz: unknown key; known here are: public_url, http, shutdown_timeout"},
         {"cluster.node_id: a\n", "chronos.yaml:1: cluster.node_id: keys are nested, not joined by dots: write "
                                  "\"cluster:\" "
                                  "and below it, indented, \"node_id:\""},

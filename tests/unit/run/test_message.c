@@ -74,7 +74,10 @@ static void test_sentences(void **state)
     } cases[] = {
         {"\"event\":\"failed\",\"status\":\"timeout\",\"count\":4", "a timed out (4 runs in a row)"},
         {"\"event\":\"failed\",\"status\":\"lost\"", "a was lost with its node"},
-        {"\"event\":\"recovered\",\"status\":\"success\"", "a succeeded again"},
+        {"\"event\":\"recovered\",\"status\":\"success\",\"execution\":\"exec_1\"", "a succeeded again"},
+        {"\"event\":\"recovered\"", "a is ok again"},
+        {"\"event\":\"held\"", "a is held"},
+        {"\"event\":\"deleted\"", "a was deleted"},
         {"\"event\":\"missed\"", "a missed a run"},
         {"\"event\":\"missed\",\"count\":7,\"reason\":\"no_node\"", "a missed 7 runs"},
         {"\"event\":\"running_too_long\",\"status\":\"running\"", "a is still running"},
@@ -111,7 +114,7 @@ static void test_many(void **state)
     assert_string_equal(get(&message, "total"), "512");
     const char *text = get(&message, "text");
     assert_memory_equal(text, "462 runs failed:\n- job-50 failed: exit code 1\n- job-51 failed", 61);
-    assert_non_null(strstr(text, "\n\n50 jobs recovered:\n- job-0 succeeded again"));
+    assert_non_null(strstr(text, "\n\n50 jobs recovered:\n- job-0 is ok again"));
     assert_non_null(strstr(text, "\n412 more are not listed.\n"));
     assert_true(strlen(text) < 8000);
     run_message_deinit(&message);

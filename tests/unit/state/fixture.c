@@ -244,6 +244,14 @@ void fixture_check(struct fixture *f)
     state_view_end(&view);
 }
 
+void fixture_raise_to_rounds(struct fixture *f)
+{
+    struct buffer command = command_buffer();
+    feature_level_encode(3, &command);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
+    f->is_tagged = true;
+}
+
 uint64_t fixture_hash(struct fixture *f)
 {
     struct state_view view;

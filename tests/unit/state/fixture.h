@@ -66,6 +66,7 @@ void fixture_close_state(struct fixture *f);
 struct apply_result fixture_apply(struct fixture *f, struct buffer *command);
 /* As fixture_apply, for a command that ends the process; nothing may have changed. */
 enum status fixture_apply_fatal(struct fixture *f, struct buffer *command, struct error *err);
+void fixture_raise_to_rounds(struct fixture *f); /* feature level 3 */
 void fixture_check(struct fixture *f);
 uint64_t fixture_hash(struct fixture *f);
 struct id fixture_id(struct fixture *f);

@@ -6,12 +6,8 @@
 
 static struct fixture *at_level_3(void **state)
 {
-    struct fixture *f = *state;
-    struct buffer command = command_buffer();
-    feature_level_encode(3, &command);
-    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
-    f->is_tagged = true;
-    return f;
+    fixture_raise_to_rounds(*state);
+    return *state;
 }
 
 static struct job_spec ping_job(const char *name, const char *key)

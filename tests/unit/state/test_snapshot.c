@@ -160,6 +160,7 @@ static void fill_level2(struct fixture *f)
     strike_encode(&strike, &command);
     assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
     struct job_spec notifier = spec_named(NOTIFIER_PREFIX "me");
+    notifier.rules.tells = 1 << EVENT_FAILED;
     (void)create_job(f, &notifier, &id);
     (void)finish(f, &run, RUN_FAILED);
     f->now_ms += 1000;
@@ -172,6 +173,22 @@ static void fill_level2(struct fixture *f)
         command_raise(&command, &origin);
         assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
     }
+    f->is_tagged = false;
+}
+
+/* The rise of the level finds the failure that the notifier has told; a run on each node has a round. */
+static void fill_level3(struct fixture *f)
+{
+    struct job_spec spec = spec_named("five");
+    struct id id;
+    fixture_raise_to_rounds(f);
+    spec.placement = PLACEMENT_ALL;
+    (void)create_job(f, &spec, &id);
+    struct trigger_run run = {.job = id, .execution = fixture_id(f), .home_count = 1, .homes = {{.node = "node-1"}}};
+    struct buffer command = command_buffer();
+    run.homes[0].execution = run.execution;
+    trigger_run_encode(&run, &command);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
     f->is_tagged = false;
 }
 
@@ -223,6 +240,7 @@ static void fill(struct fixture *f)
     drain_encode(&(struct drain){5, true, "node-5"}, &command);
     assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
     fill_level2(f);
+    fill_level3(f);
     for (int table = 0; table < STATE_TABLE_COUNT; table++)
         assert_int_not_equal(count_rows(f, (enum state_table)table), 0);
 }

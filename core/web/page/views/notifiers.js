@@ -16,7 +16,9 @@ const EVENTS = [
   ["running_too_long", "runs too long", "long runs"],
   ["silent", "has no success for too long", "silence"],
   ["held", "cannot be scheduled or placed", "held jobs"],
+  ["blocked", "is skipped because of another job", "blocked jobs"],
 ];
+const USUAL = EVENTS.map(([event]) => event).filter((event) => event !== "blocked"); // the job that failed sends a message
 const SHARED = "Who knows it can write there. ${file:/etc/chronos/NAME} reads it from a file, which all nodes need.";
 // Members of the config with a field of their own: label, help, whether it may be empty.
 const FIELDS = {
@@ -34,7 +36,7 @@ const FIELDS = {
   shell: [["command", "Command", "It runs on one of the nodes. $CHRONOS_EVENT_SUBJECT has the message."]],
 };
 
-const tells = ({on}) => (EVENTS.every(([event]) => on.includes(event)) ? "everything" : EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", "));
+const tells = ({on}) => (USUAL.every((event) => on.includes(event)) ? "everything" : EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", "));
 const toRun = (run) => ({href: `#/runs/${run.id}`, text: "See what became of it"});
 const test = (name) => act("POST", `notifiers/${encodeURIComponent(name)}/test`, undefined, (run) => say(`A sample is on its way, by ${name} as it is saved.`, toRun(run)));
 const Test = ({name, ...rest}) => h(Action, {needs: "editor", everywhere: true, onClick: () => test(name), ...rest}, "Send a sample");
@@ -111,7 +113,7 @@ export const Notifier = ({name, now}) =>
       noun: "notifier",
       name,
       lead: name && h(State, {name, now}),
-      fresh: {name: "", description: "", executor: "http", config: TYPES.slack.config, on: EVENTS.map(([event]) => event), tags: {}, repeat: false, output: false},
+      fresh: {name: "", description: "", executor: "http", config: TYPES.slack.config, on: USUAL, tags: {}, repeat: false, output: false},
       toDraft: (one) => ({...one, labels: labelLines(one.tags)}),
       toBody: ({labels, config, description, executor, on, repeat, output, group_wait}) => ({description, executor, config: filled(config), on, tags: readLabels(labels), repeat, output: output || undefined, group_wait}),
       losing: ["Messages that are not sent yet are cancelled.", "While a job names it, it is not deleted."],
