@@ -101,6 +101,14 @@ static enum import_fate judge_same(struct import *import, size_t at, const struc
     return FATE_FAIL;
 }
 
+static bool is_as_shown(const struct manifest_item *item, cJSON *present)
+{
+    cJSON *copy = cJSON_Duplicate(item->json, true);
+    const bool is_equal = copy != NULL && job_is_equal(copy, present);
+    cJSON_Delete(copy);
+    return is_equal;
+}
+
 static int judge_present(struct import *import, size_t at, const char *path, cJSON *present)
 {
     const struct manifest_item *job = &import->manifest.items[at];
@@ -111,7 +119,7 @@ static int judge_present(struct import *import, size_t at, const char *path, cJS
     if (import->on_conflict == ON_CONFLICT_SKIP && !item->was_sent)
         return EXIT_CODE_OK;
     item->fate = FATE_UNCHANGED;
-    if (job->kind != KIND_JOB && job->kind != KIND_VARIABLE && !item->was_sent && job_is_equal(job->json, present))
+    if (job->kind != KIND_JOB && job->kind != KIND_VARIABLE && !item->was_sent && is_as_shown(job, present))
         return EXIT_CODE_OK; /* a token for some jobs exports these, and may not write them */
     item->fate = FATE_FAIL;
     if (has_masks(import, job, present))

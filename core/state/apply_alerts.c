@@ -40,10 +40,10 @@ enum status forget_alerts(struct apply *a, uint64_t notifier)
     return apply_delete_range(a, STATE_ALERTS, KEY_BYTES(from), KEY_BYTES(to));
 }
 
-/* The next notifier after *notifier that has alerts. NOT_FOUND: there is none. */
-static enum status next_notifier(struct apply *a, uint64_t *notifier)
+/* Moves to the first alert from this notifier and job on. NOT_FOUND: there is none. */
+static enum status seek_alert(struct apply *a, uint64_t *notifier, uint64_t *serial, struct alert_row *ret)
 {
-    struct alert_key at = alert_key(*notifier + 1, 0);
+    struct alert_key at = alert_key(*notifier, *serial);
     struct store_cursor cursor;
     struct bytes key, row;
     enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_ALERTS], &cursor, a->err);
@@ -52,25 +52,25 @@ static enum status next_notifier(struct apply *a, uint64_t *notifier)
     status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, KEY_BYTES(at), &key, &row, a->err);
     if (!status && key.size != sizeof at.bytes)
         status = STATUS_NOT_FOUND;
-    if (!status)
+    if (!status) {
         *notifier = load_be64(key.data);
+        *serial = load_be64((const uint8_t *)key.data + SERIAL_KEY_SIZE);
+    }
     store_cursor_close(&cursor);
-    return status;
+    return status ? status : load_alert(a, *notifier, *serial, ret);
 }
 
 enum status alerts_keep_name(struct apply *a, uint64_t serial, const char *name)
 {
-    uint64_t notifier = 0;
+    struct alert_row alert;
+    uint64_t notifier = 0, found = serial;
     enum status status = STATUS_OK;
-    while (!status && notifier < UINT64_MAX && !(status = next_notifier(a, &notifier))) {
-        struct alert_row alert;
-        status = load_alert(a, notifier, serial, &alert);
-        if (status || strcmp(alert.job_name, name) == 0) {
-            status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
-            continue;
+    for (; !status && !(status = seek_alert(a, &notifier, &found, &alert)); found = serial) {
+        if (found == serial && strcmp(alert.job_name, name) != 0) {
+            (void)snprintf(alert.job_name, sizeof alert.job_name, "%s", name);
+            status = save_alert(a, notifier, serial, &alert);
         }
-        (void)snprintf(alert.job_name, sizeof alert.job_name, "%s", name);
-        status = save_alert(a, notifier, serial, &alert);
+        notifier += found >= serial;
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -157,10 +157,25 @@ static enum status end_alert(struct apply *a, const struct open_run *message, co
     return save_alert(a, message->serial, serial, &alert);
 }
 
+/* A test message has arrived, so what was given up need not wait for its hour. */
+static enum status retry_at_once(struct apply *a, uint64_t notifier)
+{
+    struct alert_row alert;
+    uint64_t found = notifier, serial = 0;
+    enum status status = STATUS_OK;
+    for (; !status && !(status = seek_alert(a, &found, &serial, &alert)) && found == notifier; serial++) {
+        if (alert.given_up.stamp_ms == 0)
+            continue;
+        alert.given_up.stamp_ms = 0;
+        status = save_alert(a, notifier, serial, &alert);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 enum status alerts_end_message(struct apply *a, const struct open_run *message, const struct run_end *end)
 {
     const struct bytes jobs = message->extras.alerts;
-    enum status status = STATUS_OK;
+    enum status status = jobs.size == 0 && end->status == RUN_SUCCESS ? retry_at_once(a, message->serial) : STATUS_OK;
     for (size_t at = 0; at + SERIAL_KEY_SIZE <= jobs.size && !status; at += SERIAL_KEY_SIZE)
         status = end_alert(a, message, end, load_be64((const uint8_t *)jobs.data + at));
     return status;

@@ -238,7 +238,7 @@ static enum status release_run(struct apply *a, const struct open_run *run, cons
     enum status status = release_holdings(a, run, end);
     if (!status && run->extras.is_warned == WARNED_AS_SLOW)
         status = health_set_slow(a, run, false);
-    return status || run->extras.alerts.size == 0 ? status : alerts_end_message(a, run, end);
+    return status || run->trigger != TRIGGER_NOTIFICATION ? status : alerts_end_message(a, run, end);
 }
 
 static enum status end_in_step(struct apply *a, const struct open_run *run, struct job_marks *marks,
@@ -263,12 +263,24 @@ static enum status end_in_step(struct apply *a, const struct open_run *run, stru
     return status ? status : round_count(a, &step.round, -1);
 }
 
+/* A run of level 2 under `placement: all`. The other runs of its time get a buffer of their own, because `run` borrows
+ * from the usual one. */
+static enum status end_without_step(struct apply *a, const struct open_run *run, enum run_status *ended, bool *is_last)
+{
+    const struct buffer own = a->state->open_row;
+    buffer_init(&a->state->open_row, own.limit);
+    enum status status = end_of_slot(a, run, ended, is_last);
+    buffer_deinit(&a->state->open_row);
+    a->state->open_row = own;
+    return status;
+}
+
 enum status round_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
                           const struct run_end *end)
 {
     enum run_status ended = end->status;
     bool has_step = (run->extras.round_flags & STEP_HAS_ROW) != 0, is_last = true;
-    enum status status = run->pinned && !has_step ? end_of_slot(a, run, &ended, &is_last) : STATUS_OK; /* of level 2 */
+    enum status status = run->pinned && !has_step ? end_without_step(a, run, &ended, &is_last) : STATUS_OK;
     if (status || !is_last)
         return status ? status : release_run(a, run, end);
     struct job_result result = {.end = step_end_of(run->serial, ended, end->reason),

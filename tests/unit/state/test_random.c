@@ -118,6 +118,7 @@ static void choose_rules(struct world *w, uint32_t slot, struct job_spec *spec, 
         return;
     }
     spec->rules.disable_on_failure = chance(w, 20) ? 1 + below(w, 2) : 0;
+    spec->rules.locks = texts_one(chance(w, 20) ? "disk" : "");
     spec->rules.max_runs = chance(w, 10) ? 1 + below(w, 5) : 0;
     for (uint32_t i = 0; i < slot; i++) {
         if (!chance(w, 55) || !find_job(w, &w->jobs[i], &row))
