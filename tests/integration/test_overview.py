@@ -69,7 +69,7 @@ class Overview(TestCase):
             def item():
                 return next(iter(node.get("/api/v1/attention").json["attention"]), None)
             found = wait_for(item, "the job to need somebody")
-            self.assertEqual((found["kind"], found["health"]["state"]), ("held", "held"))
+            self.assertEqual((found["kind"], found["health"]["state"], found["placement"]), ("held", "held", {"tags": {"gpu": "yes"}}))
             self.assertEqual(found["health"]["reason"], 'no node has the executor "shell" and the tag gpu=yes')
             node.patch("/api/v1/jobs/gpu", {"schedule": "@manually"})
             self.assertEqual(node.stop(), 0)

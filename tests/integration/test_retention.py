@@ -10,10 +10,10 @@ JOBS = "/api/v1/jobs"
 
 
 class Aging:
-    """A node whose runs expire."""
+    """A node whose runs expire, also the newest ones of a job."""
 
     def __init__(self):
-        self.node = Node("storage: {execution_retention: 1m}\n").start()
+        self.node = Node("storage: {execution_retention: 1m, executions_kept: 0}\n").start()
 
     def begin(self):
         node = self.node

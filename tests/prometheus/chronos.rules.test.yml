@@ -432,3 +432,28 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: chronos, job_name: b}
             exp_annotations: {summary: "The Chronos job b has been due for 10m 0s and has not started"}
+
+  - name: jobs that are held or silent, and a notifier that cannot deliver
+    interval: 30s
+    input_series:
+      - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x60'}
+      - {series: 'chronos_job_health{job="chronos",instance="n1",job_name="a",health="held"}', values: '1x60'}
+      - {series: 'chronos_job_health{job="chronos",instance="n1",job_name="b",health="silent"}', values: '1x60'}
+      - {series: 'chronos_job_health{job="chronos",instance="n1",job_name="c",health="paused"}', values: '1x60'}
+      - {series: 'chronos_job_health{job="chronos",instance="n1",job_name="d",health="held"}', values: '1x6 stale'}
+      - {series: 'chronos_notifier_failing{job="chronos",instance="n1",notifier="ops"}', values: '0x19 1x40'}
+      - {series: 'chronos_notifier_failing{job="chronos",instance="n1",notifier="mail"}', values: '0x60'}
+    promql_expr_test:
+      - expr: 'count by (alertname, job_name, notifier) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="ChronosJobStopped", job_name="a"}', value: 1}
+          - {labels: '{alertname="ChronosJobStopped", job_name="b"}', value: 1}
+          - {labels: '{alertname="ChronosNotifierFails", notifier="ops"}', value: 1}
+    alert_rule_test:
+      - {alertname: ChronosNotifierFails, eval_time: 9m, exp_alerts: []}
+      - alertname: ChronosNotifierFails
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: chronos, notifier: ops}
+            exp_annotations: {summary: "The Chronos notifier ops cannot deliver its messages"}
