@@ -213,7 +213,7 @@ static const struct flag variable_flags[] = {
 static const struct flag variable_rotate_flags[] = {CHECK_ONLY, END};
 static const struct flag notifier_flags[] = {
     {"on", 0, FLAG_LIST, "EVENT[,EVENT...]",
-     "failed, recovered, missed, running_too_long, silent, held or blocked (default: all but blocked)"},
+     "failed, recovered, missed, running_too_long, silent, held (default: these), or blocked"},
     TAG_OF_JOBS,
     {"slack", 0, FLAG_TEXT, "URL", "incoming webhook of Slack"},
     {"teams", 0, FLAG_TEXT, "URL", "incoming webhook of Microsoft Teams"},
@@ -573,8 +573,8 @@ static const struct command commands[] = {
      "Delete calendars that no job uses",
      "Example:\n"
      "  chronosctl calendar delete holidays\n"},
-    {"lock", "list", "", 0, 0, wide_flags, run_resource_list, "List locks and the runs that hold them",
-     "Locks that jobs name, but nobody has set, are not in the list: one run holds them at a time.\n"
+    {"lock", "list", "", 0, 0, wide_flags, run_resource_list, "List locks, and the runs that hold them or wait",
+     "A lock that nobody has set has the capacity 1. It is in the list while runs use it.\n"
      "\n"
      "Example:\n"
      "  chronosctl lock list\n"},

@@ -5,11 +5,14 @@
 
 #include "state/rounds_internal.h"
 
+enum { PAIRING_READS_MAX = 2000 }; /* runs that one end may look at in the history of the other parents */
+
 struct collection {
     struct apply *a;
     const struct arrival *arrival; /* the end that has come last */
     uint64_t serial;               /* of the join */
     struct job_tally tally;
+    uint32_t reads;
 };
 
 static enum status put_end(struct collection *c, int64_t on, int64_t number)
@@ -103,6 +106,81 @@ static enum status wait_for_nearer(struct collection *c)
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* --- parents that catch up at different speeds --- */
+
+/* The collected end belongs to a later due time of the parent that is catching up. */
+static bool is_ahead(const struct collection *c, const struct link_row *link)
+{
+    const struct step_row *arrived = &c->arrival->step.row;
+    const int64_t period_ms = c->arrival->times.period_ms;
+    return (arrived->flags & (ROUND_WAITS | ROUND_IS_MANUAL)) == ROUND_WAITS && period_ms > 0 &&
+           link->scheduled_ms - arrived->scheduled_ms >= period_ms / 2;
+}
+
+/* An open run has the status PENDING. NOT_FOUND: retention has deleted it. */
+static enum status read_run(struct apply *a, const struct id *execution, struct execution_row *ret)
+{
+    struct open_run open;
+    struct bytes row;
+    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*execution), &row);
+    if (!status && execution_row_decode(row, ret, a->err))
+        return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(*execution));
+    if (status != STATUS_NOT_FOUND || (status = load_open(a, execution, &open)))
+        return status;
+    *ret = (struct execution_row){
+        .status = RUN_PENDING, .trigger = open.trigger, .previous = open.previous, .scheduled_ms = open.scheduled_ms};
+    return STATUS_OK;
+}
+
+/* Replaces the end in `link` by the parent's run that was due nearest to the arrived one, within half a period.
+ * *ret_execution zero: it has none. */
+static enum status find_pair(struct collection *c, uint64_t parent, struct link_row *link, struct id *ret_execution)
+{
+    const int64_t at_ms = c->arrival->step.row.scheduled_ms, half_ms = c->arrival->times.period_ms / 2;
+    struct execution_row run;
+    struct job_marks marks;
+    enum status status = need_marks(c->a, parent, &marks);
+    *ret_execution = (struct id){{0}};
+    for (struct id at = marks.newest;
+         !status && c->reads++ < PAIRING_READS_MAX && !(status = read_run(c->a, &at, &run)); at = run.previous) {
+        const int64_t gap_ms = run.scheduled_ms - at_ms;
+        if (run.trigger == TRIGGER_CATCHUP && gap_ms < -half_ms)
+            break;
+        if (run.status == RUN_PENDING || gap_ms < -half_ms || gap_ms >= half_ms ||
+            (run.trigger != TRIGGER_CATCHUP && run.trigger != TRIGGER_SCHEDULE && run.trigger != TRIGGER_DEPENDENCY))
+            continue;
+        const enum run_status so_far = (enum run_status)link->end.status;
+        const bool is_better = run.scheduled_ms == link->scheduled_ms
+                                   ? run_status_combine(so_far, run.status) != so_far /* of another node */
+                                   : llabs(gap_ms) < llabs(link->scheduled_ms - at_ms);
+        if (!id_is_zero(ret_execution) && !is_better)
+            continue;
+        *ret_execution = at;
+        link->scheduled_ms = run.scheduled_ms;
+        link->end = step_end_of(parent, run.status, REASON_NONE);
+    }
+    link->execution = KEY_BYTES(*ret_execution);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* Carries the ends that are ahead from the collection of this number into the new one. */
+static enum status keep_ahead(struct collection *c, int64_t number)
+{
+    uint64_t parent = 0;
+    enum status status = STATUS_OK;
+    while (!status && !(status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent))) {
+        struct link_key key = link_between(LINK_PARENT, c->serial, parent);
+        struct link_row link;
+        status = need_parent_link(c->a, c->serial, parent, &link);
+        if (status || link.round != number || !is_ahead(c, &link))
+            continue;
+        link.round = c->tally.round;
+        c->tally.collected++;
+        status = put_link(c->a, &key, &link);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 /* --- a complete collection --- */
 
 struct survey {
@@ -139,8 +217,13 @@ static enum status survey_links(struct collection *c, int64_t number, struct sur
     parent_runs_add(&ret->runs, &c->arrival->step.row.execution);
     while (!status && ret->is_complete && !(status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent))) {
         struct link_row link;
+        struct id paired;
         status = need_parent_link(c->a, c->serial, parent, &link);
         ret->is_complete = !status && link.round == number;
+        if (ret->is_complete && is_ahead(c, &link)) {
+            status = find_pair(c, parent, &link, &paired);
+            ret->is_complete = !status && !id_is_zero(&paired);
+        }
         if (ret->is_complete)
             take_link(ret, parent, &link);
     }
@@ -175,12 +258,21 @@ static enum status complete(struct collection *c)
     enum status status = survey_links(c, c->tally.round, &survey);
     if (status)
         return status;
+    if (!survey.is_complete) { /* no run of a parent that is ahead pairs with this end; a later end will */
+        struct link_row link;
+        c->tally.collected--;
+        status = need_parent_link(c->a, c->serial, c->arrival->step.serial, &link);
+        if (!status)
+            status = put_end(c, link.on, 0);
+        return status ? status : save_tally(c->a, c->serial, &c->tally);
+    }
     bool is_blocked = survey.verdict == VERDICT_BLOCKED;
     int64_t number = c->tally.round;
     tally_empty_collection(&c->tally);
     c->tally.blocked_round = is_blocked ? number : 0;
     c->tally.blocked_ms = is_blocked ? scheduled_ms : 0;
-    return decide(c, &survey, scheduled_ms);
+    status = keep_ahead(c, number);
+    return status ? status : decide(c, &survey, scheduled_ms);
 }
 
 /* The end replaces one with which the join was skipped. *ret false: another parent has ended again since. */

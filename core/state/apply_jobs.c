@@ -626,7 +626,13 @@ enum status apply_job_enable(struct apply *a)
     a->result->version = job.row.version;
     if (command.expected_version != 0 && command.expected_version != job.row.version)
         return apply_refuse(a, STATUS_VERSION_MISMATCH);
-    if (job.row.enabled == command.enabled)
+    /* A person who disables a failing job that has stopped by itself acknowledges the failure. */
+    const bool acknowledges =
+        a->is_level_3 && !command.enabled && job.marks.failures > 0 &&
+        (job.marks.flags & (MARKS_DISABLED_ITSELF | MARKS_IS_QUARANTINED)) == MARKS_DISABLED_ITSELF;
+    if (acknowledges)
+        job.marks.flags &= (uint16_t)~MARKS_DISABLED_ITSELF;
+    else if (job.row.enabled == command.enabled)
         return STATUS_OK; /* nothing to change */
     if (!command.enabled && !due_fits(command.due, &job))
         return apply_refuse(a, STATUS_STALE);

@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "state/rounds_internal.h"
 #include "state/members.h"
+#include "state/rounds_internal.h"
 
 static struct bytes key_of(const struct link_key *key)
 {
@@ -263,6 +264,8 @@ enum status set_depends(struct apply *a, uint64_t serial)
         if (!status)
             status = flag_dependents(a, parent);
     }
+    if (!status && a->is_level_3 && items.size == 0)
+        status = health_unblock(a, serial, INT64_MAX);
     return status ? status : forget_collected(a, serial);
 }
 
