@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/map.h"
-#include "state/rounds_internal.h"
 #include "state/members.h"
 #include "state/rounds_internal.h"
 
