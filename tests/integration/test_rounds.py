@@ -553,6 +553,13 @@ class AlertTest(StageCase):
         self.has_open(*"abcd", notifier="pager")
         self.assertEqual((len(self.inbox.accepted), len(self.inbox.refused)), (4, 1))
 
+    def test_a_message_has_output_if_its_notifier_asks(self):
+        self.notifier(output=True)
+        self.job("a")
+        self.fail_once("a")
+        self.receives(("a", "failed"))
+        self.assertIn("a says failed", self.inbox.messages[0]["text"])
+
     def test_mail_is_repeated_for_an_address_that_was_put_off(self):
         server = subprocess.Popen(["/usr/bin/python3", ROOT / "tests/unit/executors/smtp_server.py", self.stage.folder, "plain"], stdout=subprocess.PIPE)
         self.addCleanup(server.communicate)
