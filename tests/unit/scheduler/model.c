@@ -429,6 +429,8 @@ void model_change(struct sim *sim, const struct state_change *change)
     case CHANGE_BACKFILL:
     case CHANGE_PLUGIN:
     case CHANGE_CLOCK:
+    case CHANGE_HEALTH:
+    case CHANGE_ALERT:
         break;
     case CHANGE_NODE:
     case CHANGE_NODE_GONE:
