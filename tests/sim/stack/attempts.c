@@ -41,6 +41,7 @@ static void start(struct sim *sim, struct node *node, const struct open_run *run
                          .finish_at = sim->now + 1 + sim_below(sim, longest[sim_below(sim, sim->calm ? 2 : 4)]),
                          .outcome = draw_outcome(sim),
                          .retry = sim_below(sim, 2) == 0 ? CHRONOS_RETRY_NO : CHRONOS_RETRY_BY_OUTCOME};
+    receiver_request(sim, &stack->attempts[stack->attempt_count - 1]);
 }
 
 static void give_back(struct stack *stack, const struct open_run *run)
@@ -142,6 +143,10 @@ static bool report(struct sim *sim, struct node *node, struct attempt *attempt, 
                               .outcome = attempt->outcome,
                               .retry = attempt->retry,
                               .exit_code = attempt->outcome == RUN_SUCCESS ? 0 : 1};
+    if (attempt->status_code != 0) {
+        item.exit_code = -1;
+        item.status_code = attempt->status_code;
+    }
     if (kind == REPORT_RELEASED)
         item = (struct run_report){.execution = attempt->execution,
                                    .attempt = attempt->attempt,

@@ -1,5 +1,6 @@
 /* Rules of feature level 2 for jobs: users create jobs that have them, and pauses, and the model checks what comes of
- * it. Some runs have pauses; the others have a notifier, whom nothing keeps quiet. One job depends on another. */
+ * it. Before level 3 a run has pauses or a notifier, so that nothing keeps the notifier quiet. One job depends on
+ * another. */
 #include "stack_internal.h"
 
 #include <stdio.h>
@@ -21,6 +22,8 @@ void duties_draw(struct sim *sim, struct job_spec *spec)
         spec->rules.max_runs = 1 + (int64_t)sim_below(sim, 20);
     if (sim_below(sim, 3) == 0)
         spec->rules.jitter_ms = 1 + (int64_t)sim_below(sim, 60000);
+    if (spec->rules.jitter_ms > 30000) /* with shorter periods, the delay is less than the clock skew */
+        spec->schedules[0] = "*/30 * * * * *";
     if (sim_below(sim, 3) == 0)
         spec->rules.locks = (struct bytes){lock_name, sizeof lock_name};
 }
@@ -66,6 +69,12 @@ static void create_notifier(struct sim *sim, struct node *node, struct buffer *c
     struct job_put put = put_of(sim, node, NOTIFIER_PREFIX "ops");
     put.spec.rules.tells = 1 << EVENT_FAILED;
     put.spec.rules.tells_repeats = 1;
+    if (sim->model->upgrades_at != UINT64_MAX)
+        put.spec.rules.tells |= 1 << EVENT_RECOVERED;
+    if (sim->model->level >= LEVEL_ROUNDS) {
+        put.spec.rules.tells |= sim_below(sim, 2) == 0 ? 1 << EVENT_MISSED | 1 << EVENT_HELD | 1 << EVENT_BLOCKED : 0;
+        put.spec.rules.tells_repeats = (int64_t)sim_below(sim, 2);
+    }
     put.spec.rules.group_wait_ms = (int64_t)sim_below(sim, 5000);
     job_put_encode(&put, command);
 }
@@ -87,19 +96,19 @@ static void set_pause(struct sim *sim, struct node *node, struct buffer *command
 static const struct model_job *any_parent(struct sim *sim)
 {
     const struct model_job *job = &sim->model->jobs[sim_below(sim, sim->model->job_count)];
-    return job->on_all || job->serial == sim->model->duties.notifier ? NULL : job;
+    return job->on_all || job->is_in_flow || job->serial == sim->model->duties.notifier ? NULL : job;
 }
 
 bool duties_command(struct sim *sim, struct node *node, struct buffer *command)
 {
     const struct duties *duties = &sim->model->duties;
-    bool has_room = sim->model->job_count + 2 < MODEL_JOBS_MAX && !sim->calm;
+    bool has_room = sim->model->job_count - sim->model->flow.job_count + 2 < DRAWN_JOBS_MAX && !sim->calm;
     const struct model_job *parent = sim->model->job_count > 0 ? any_parent(sim) : NULL;
     if (!duties->has_rules || sim_below(sim, 4) > 0)
         return false;
     if (duties->child == 0 && has_room && parent != NULL)
         create_child(sim, node, parent, command);
-    else if (duties->notifier == 0 && has_room && !duties->has_pauses)
+    else if (duties->notifier == 0 && has_room && (!duties->has_pauses || sim->model->level >= LEVEL_ROUNDS))
         create_notifier(sim, node, command);
     else if (duties->has_pauses && (!sim->calm || duties->paused_until_ms != 0))
         set_pause(sim, node, command);
@@ -110,7 +119,8 @@ bool duties_command(struct sim *sim, struct node *node, struct buffer *command)
 
 bool duties_stay(const struct sim *sim, const struct model_job *job)
 {
-    return job->serial == sim->model->duties.child || job->serial == sim->model->duties.notifier;
+    return job->serial == sim->model->duties.child || job->serial == sim->model->duties.notifier ||
+           (sim->calm && job->parent_count > 0);
 }
 
 /* --- changes --- */
@@ -151,14 +161,19 @@ void duties_job(struct sim *sim, struct model_job *job, const struct job_spec *s
     job->max_runs = spec->rules.max_runs;
     job->jitter_ms = spec->rules.jitter_ms;
     job->lets_one_wait = spec->concurrency == CONCURRENCY_QUEUE;
-    if (strcmp(spec->name, NOTIFIER_PREFIX "ops") == 0)
+    if (strcmp(spec->name, NOTIFIER_PREFIX "ops") == 0) {
         duties->notifier = job->serial;
+        duties->tells = spec->rules.tells;
+        duties->tells_repeats = spec->rules.tells_repeats != 0;
+    }
     if (strcmp(spec->name, "child") != 0 || duties->child != 0)
         return;
     duties->child = job->serial;
     while (id_compare(&parent->id, &duties->parent_id) != 0)
         parent++;
     duties->parent = parent->serial;
+    job->parents[job->parent_count++] = parent;
+    job->on = LINK_ON_ANY;
 }
 
 /* A leader that had not seen the newest pause yet may have decided shortly after it. */
@@ -175,11 +190,11 @@ void duties_slot(struct sim *sim, const struct model_job *job, int64_t slot_ms, 
 
 static uint64_t count_told(const struct open_run *open)
 {
-    static const char total[] = "\"total\":";
+    static const char failed[] = "\"failed\":"; /* in "counts" */
     const char *at = open->extras.context.size > 0
-                         ? memmem(open->extras.context.data, open->extras.context.size, total, sizeof total - 1)
+                         ? memmem(open->extras.context.data, open->extras.context.size, failed, sizeof failed - 1)
                          : NULL;
-    return at != NULL ? strtoull(at + sizeof total - 1, NULL, 10) : 0;
+    return at != NULL ? strtoull(at + sizeof failed - 1, NULL, 10) : 0;
 }
 
 static void check_lock(struct sim *sim)
@@ -213,8 +228,6 @@ void duties_open(struct sim *sim, struct model_job *job, struct model_run *run, 
     bool is_new = run->phase == 0, is_slot = open->trigger == TRIGGER_SCHEDULE || open->trigger == TRIGGER_CATCHUP;
     if (is_new && is_slot && !job->on_all && ++job->counted > job->max_runs && job->max_runs > 0)
         sim_fail(sim, "max_runs: job %llu has %lld runs", (unsigned long long)job->serial, (long long)job->counted);
-    if (is_new && open->trigger == TRIGGER_DEPENDENCY)
-        duties->followed++;
     if (is_new && open->trigger == TRIGGER_NOTIFICATION)
         duties->told += count_told(open);
     run->has_lock = open->extras.locks.size > 0;
@@ -224,16 +237,19 @@ void duties_open(struct sim *sim, struct model_job *job, struct model_run *run, 
         check_delay(sim, job, open);
 }
 
+void duties_follow(struct sim *sim, const struct model_run *run, const struct id *round)
+{
+    sim->model->duties.followed += run->trigger == TRIGGER_DEPENDENCY && rounds_is_of_level_2(run, round);
+}
+
 void duties_closed(struct sim *sim, const struct state_change *change)
 {
     struct duties *duties = &sim->model->duties;
     bool has_failed = change->status == RUN_FAILED || change->status == RUN_TIMEOUT || change->status == RUN_LOST;
-    if (!sim->model->is_tagged)
-        return; /* an older entry, from before the rules */
+    if (!sim->model->is_tagged || sim->model->level >= LEVEL_ROUNDS)
+        return; /* an entry from before the rules, or one for rounds.c and receiver.c */
     if (change->serial == duties->parent && duties->parent != 0 && (has_failed || change->status == RUN_SUCCESS))
         duties->ended++;
-    if (change->serial == duties->child && !change->was_open && change->trigger == TRIGGER_DEPENDENCY)
-        duties->followed++; /* skipped at once */
     if (duties->notifier != 0 && has_failed && change->trigger != TRIGGER_NOTIFICATION)
         duties->failed++;
 }
@@ -244,7 +260,7 @@ void duties_end(struct sim *sim)
     if (duties->followed != duties->ended)
         sim_fail(sim, "dependencies: %llu ends of a job have started %llu runs", (unsigned long long)duties->ended,
                  (unsigned long long)duties->followed);
-    if (duties->told != duties->failed)
+    if (duties->told != duties->failed && sim->model->level < LEVEL_ROUNDS)
         sim_fail(sim, "messages: %llu runs failed, and %llu were told", (unsigned long long)duties->failed,
                  (unsigned long long)duties->told);
 }

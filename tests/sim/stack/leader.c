@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "schedule/schedule.h"
-#include "state/level.h"
 
 enum {
     CALLS_MAX = 64,
@@ -77,6 +76,7 @@ static void lead(struct sim *sim, struct node *node)
                                       .retention_ms = INT64_C(30) * 86400000,
                                       .executions_per_job = 100000,
                                       .executions_max_bytes = UINT64_C(1) << 40,
+                                      .wait_divisor = WAIT_DIVISOR,
                                       .seed = random_next(&sim->random) | 1};
     struct state_view view;
     STACK_OK(sim, scheduler_new(&config, &stack->scheduler, &stack_error));
@@ -240,11 +240,11 @@ static void close_lost(struct sim *sim, struct node *node)
 static void raise_level(struct sim *sim, struct node *node)
 {
     struct buffer command;
-    if (sim->now < sim->model->raises_at || state_feature_level(node->stack->state) >= FEATURE_LEVEL ||
-        sim_below(sim, 10) > 0)
+    const uint32_t level = sim->now >= sim->model->upgrades_at ? FEATURE_LEVEL : COMMAND_FORMAT_TAGGED;
+    if (sim->now < sim->model->raises_at || state_feature_level(node->stack->state) >= level || sim_below(sim, 10) > 0)
         return;
     buffer_init(&command, COMMAND_BYTES_MAX);
-    feature_level_encode(FEATURE_LEVEL, &command);
+    feature_level_encode(level, &command);
     (void)leader_forward(sim, node, &command, NULL);
     buffer_deinit(&command);
 }
@@ -267,7 +267,7 @@ void leader_run(struct sim *sim, struct node *node)
 
 /* --- clients --- */
 
-static struct job_spec draw_spec(struct sim *sim, uint32_t number)
+struct job_spec leader_draw_spec(struct sim *sim, uint32_t number)
 {
     static const char *const schedules[] = {"*/2 * * * * *", "*/5 * * * * *", "*/10 * * * * *", "@every 3s",
                                             "@every 7s",     "* * * * *",     "@manually",      "30 9 * * *"};
@@ -294,7 +294,7 @@ static struct job_spec draw_spec(struct sim *sim, uint32_t number)
 
 static void user_create(struct sim *sim, struct node *node, struct buffer *command)
 {
-    struct job_spec spec = draw_spec(sim, (uint32_t)sim_below(sim, MODEL_JOBS_MAX));
+    struct job_spec spec = leader_draw_spec(sim, (uint32_t)sim_below(sim, DRAWN_JOBS_MAX));
     if (state_feature_level(node->stack->state) >= COMMAND_FORMAT_TAGGED)
         duties_draw(sim, &spec);
     struct job_put put = {.id = id_next(&sim->model->ids, stack_now(sim, node)),
@@ -304,8 +304,8 @@ static void user_create(struct sim *sim, struct node *node, struct buffer *comma
     job_put_encode(&put, command);
 }
 
-static bool user_enable(struct sim *sim, struct node *node, const struct model_job *job, bool enabled,
-                        struct buffer *command)
+bool leader_enable(struct sim *sim, struct node *node, const struct model_job *job, bool enabled,
+                   struct buffer *command)
 {
     struct decision decision;
     bool any = false;
@@ -343,11 +343,13 @@ static bool user_command(struct sim *sim, struct node *node, struct buffer *comm
     const struct model_job *job = model->job_count > 0 ? &model->jobs[sim_below(sim, model->job_count)] : NULL;
     if (state_feature_level(node->stack->state) >= COMMAND_FORMAT_TAGGED && duties_command(sim, node, command))
         return true;
+    if (flow_command(sim, node, command))
+        return true;
     if (job != NULL && duties_stay(sim, job))
         return false;
     if (sim->calm)
-        return job != NULL && job->enabled && user_enable(sim, node, job, false, command);
-    if (model->job_count < model->wanted && sim_below(sim, 3) == 0) {
+        return job != NULL && job->enabled && leader_enable(sim, node, job, false, command);
+    if (model->job_count - model->flow.job_count < model->wanted && sim_below(sim, 3) == 0) {
         user_create(sim, node, command);
         return true;
     }
@@ -357,7 +359,7 @@ static bool user_command(struct sim *sim, struct node *node, struct buffer *comm
         user_trigger(sim, node, job, command);
         return true;
     }
-    return sim_below(sim, 6) == 0 && user_enable(sim, node, job, !job->enabled, command);
+    return sim_below(sim, 6) == 0 && leader_enable(sim, node, job, !job->enabled, command);
 }
 
 /* All wall clocks are wrong for a while, as if all nodes ran on one host. */
@@ -382,9 +384,14 @@ void stack_user(struct sim *sim)
     struct buffer command;
     if (sim->users_quiet)
         return;
-    event_push(sim, sim->now + sim_about(sim, sim->calm ? 100 : 1500), EVENT_USER, NULL, NULL, 0, 0);
+    event_push(sim,
+               sim->now + sim_about(sim, sim->calm           ? 100
+                                         : flow_is_busy(sim) ? 750
+                                                             : 1500),
+               EVENT_USER, NULL, NULL, 0, 0);
     set_clocks(sim);
     stop_begin(sim);
+    receiver_disturb(sim);
     if (node == NULL || node->stack->scheduler == NULL || node->paused_until > sim->now)
         return;
     buffer_init(&command, COMMAND_BYTES_MAX);

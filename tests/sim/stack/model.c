@@ -7,12 +7,20 @@
 
 #include "schedule/schedule.h"
 
-static struct model_job *job_of(struct sim *sim, uint64_t serial)
+struct model_job *model_job_of(struct sim *sim, uint64_t serial)
 {
     for (uint32_t i = 0; i < sim->model->job_count; i++)
         if (sim->model->jobs[i].serial == serial)
             return &sim->model->jobs[i];
     return NULL;
+}
+
+struct model_job *model_job_named(struct sim *sim, const char *name)
+{
+    for (uint32_t i = 0; i < sim->model->job_count; i++)
+        if (strcmp(sim->model->jobs[i].name, name) == 0)
+            return &sim->model->jobs[i];
+    sim_fail(sim, "stack: there is no job %s", name);
 }
 
 struct model_run *model_find(struct sim *sim, const struct id *execution)
@@ -153,16 +161,22 @@ static void job_changes(struct sim *sim, const struct state_change *change)
 {
     struct job_spec spec;
     struct model *model = sim->model;
-    struct model_job *job = job_of(sim, change->serial);
+    struct model_job *job = model_job_of(sim, change->serial);
     STACK_OK(sim, job_spec_decode(change->serial, change->row, &spec, &stack_error));
     if (job == NULL) {
         sim_require(sim, model->job_count < MODEL_JOBS_MAX, "stack: names make few jobs", NULL);
         job = &model->jobs[model->job_count++];
         *job = (struct model_job){.serial = change->serial, .mark_ms = change->marks.mark_ms};
+        memcpy(job->name, spec.name, sizeof job->name);
+        flow_job(sim, job);
     } else {
         (job->version != spec.version ? edit_moves_mark : mark_moves)(sim, job, change->marks.mark_ms);
     }
     duties_job(sim, job, &spec);
+    if (spec.enabled != job->enabled) {
+        job->enabled_at = spec.enabled ? model->applied : job->enabled_at;
+        job->disabled_at = spec.enabled ? 0 : model->applied;
+    }
     job->id = spec.id;
     job->version = spec.version;
     job->enabled = spec.enabled;
@@ -198,7 +212,7 @@ static bool find_range(void *arg, struct bytes key, struct bytes row)
 
 static void slots_dropped(struct sim *sim, struct node *node, const struct state_change *change)
 {
-    struct range_search search = {sim, change, job_of(sim, change->serial)};
+    struct range_search search = {sim, change, model_job_of(sim, change->serial)};
     struct state_view view;
     sim_require(
         sim, search.job != NULL && search.job->range_count < sizeof search.job->ranges / sizeof search.job->ranges[0],
@@ -216,13 +230,14 @@ static struct model_run *add_run(struct sim *sim, const struct state_change *cha
 {
     struct model *model = sim->model;
     struct model_run *run = sim_alloc(sim, sizeof *run);
-    struct model_job *job = job_of(sim, change->serial);
+    struct model_job *job = model_job_of(sim, change->serial);
     sim_require(sim, job != NULL, "stack: a run belongs to a job", NULL);
     *run = (struct model_run){.execution = change->execution,
                               .serial = change->serial,
                               .status = RUN_PENDING,
                               .trigger = trigger,
                               .slot_ms = slot_ms,
+                              .created_at = model->applied,
                               .next = model->first_run};
     model->first_run = run;
     model->run_count++;
@@ -239,11 +254,30 @@ static void check_home(struct sim *sim, const struct model_run *run)
 {
     enum { NEWEST = 200 };
     const struct model_run *other = sim->model->first_run;
-    for (uint32_t i = 0; i < NEWEST && other != NULL && run->trigger != TRIGGER_MANUAL; i++, other = other->next)
+    bool has_slot = run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP;
+    for (uint32_t i = 0; i < NEWEST && other != NULL && has_slot; i++, other = other->next)
         sim_require(sim,
                     other == run || other->serial != run->serial || other->slot_ms != run->slot_ms || !other->pinned ||
                         other->trigger == TRIGGER_MANUAL || other->is_void || strcmp(other->node, run->node) != 0,
                     "runs: a slot has one on a node", NULL);
+}
+
+static struct model_run *add_open_run(struct sim *sim, const struct state_change *change, const struct open_run *open)
+{
+    struct model_run *run = add_run(sim, change, open->trigger, open->scheduled_ms);
+    rounds_open(sim, run, open);
+    duties_follow(sim, run, run_round(open));
+    if (open->trigger == TRIGGER_NOTIFICATION)
+        receiver_open(sim, run, open);
+    return run;
+}
+
+static struct model_run *add_skipped_run(struct sim *sim, struct node *node, const struct state_change *change)
+{
+    struct model_run *run = add_run(sim, change, change->trigger, change->scheduled_ms);
+    struct id round = rounds_skipped(sim, node, run, change->reason);
+    duties_follow(sim, run, &round);
+    return run;
 }
 
 static void run_changes(struct sim *sim, const struct state_change *change)
@@ -253,13 +287,13 @@ static void run_changes(struct sim *sim, const struct state_change *change)
     STACK_OK(sim, open_run_decode(&change->execution, change->row, &open, &stack_error));
     bool is_new = run == NULL;
     if (is_new)
-        run = add_run(sim, change, open.trigger, open.scheduled_ms);
+        run = add_open_run(sim, change, &open);
     sim_require(sim, run->status == RUN_PENDING, "runs: one that is over stays over", NULL);
     sim_require(sim, !run->pinned || run->node[0] == '\0' || strcmp(run->node, open.node) == 0,
                 "runs: one that is pinned stays on its node", NULL);
     sim_require(sim, open.attempt == run->attempt || open.attempt == run->attempt + 1, "runs: attempts count up", NULL);
     rules_open(sim, run, &open);
-    duties_open(sim, job_of(sim, change->serial), run, &open);
+    duties_open(sim, model_job_of(sim, change->serial), run, &open);
     run->attempt = open.attempt;
     run->phase = open.phase;
     run->session = open.session;
@@ -269,24 +303,26 @@ static void run_changes(struct sim *sim, const struct state_change *change)
         check_home(sim, run);
 }
 
-static void run_closes(struct sim *sim, const struct state_change *change)
+static void run_closes(struct sim *sim, struct node *node, const struct state_change *change)
 {
     struct model_run *run = model_find(sim, &change->execution);
     rules_closed(sim, change);
     duties_closed(sim, change);
     sim_require(sim, change->was_open == (run != NULL), "runs: was it open?", NULL);
     if (run == NULL)
-        run = add_run(sim, change, change->trigger, change->scheduled_ms);
+        run = add_skipped_run(sim, node, change);
     sim_require(sim, run->status == RUN_PENDING, "runs: one that is over stays over", NULL);
     sim_require(sim, run_status_terminal(change->status), "runs: what closes is terminal", NULL);
     run->status = change->status;
     run->has_lock = false;
     sim->model->open_count--;
+    rounds_closed(sim, run);
+    receiver_closed(sim, run);
 }
 
 static void change_one(struct sim *sim, struct node *node, const struct state_change *change)
 {
-    struct model_job *job = job_of(sim, change->serial);
+    struct model_job *job = model_job_of(sim, change->serial);
     switch (change->kind) {
     case CHANGE_JOB:
         job_changes(sim, change);
@@ -299,7 +335,7 @@ static void change_one(struct sim *sim, struct node *node, const struct state_ch
         run_changes(sim, change);
         break;
     case CHANGE_CLOSED:
-        run_closes(sim, change);
+        run_closes(sim, node, change);
         break;
     case CHANGE_DROPPED:
         rules_dropped(sim, change);
@@ -327,13 +363,23 @@ static void change_one(struct sim *sim, struct node *node, const struct state_ch
     }
 }
 
+static void follow_level(struct sim *sim, uint32_t level)
+{
+    sim->model->level = level;
+    if (level < LEVEL_ROUNDS || sim->model->rounds_at != 0)
+        return;
+    sim->model->rounds_at = sim->model->applied;
+    receiver_upgrade(sim);
+}
+
 void model_apply(struct sim *sim, struct node *node, const struct blob *blob)
 {
     struct bytes command = {blob->entry.data, blob->entry.size};
     sim->model->applied = blob->entry.id.index;
     sim->model->wall_ms = command_wall_of(command);
     sim->model->behind_ms = state_last_stamp(node->stack->state) - sim->model->wall_ms;
-    sim->model->is_tagged = command_format_of(command) == COMMAND_FORMAT_TAGGED;
+    follow_level(sim, state_feature_level(node->stack->state));
+    sim->model->is_tagged = command_format_of(command) == COMMAND_FORMAT_TAGGED || sim->model->level >= LEVEL_ROUNDS;
     sim->model->type = command_type_of(command);
     sim->model->is_raised |= sim->model->is_tagged;
     rules_entry(sim, command);
@@ -365,7 +411,9 @@ void model_free(struct sim *sim)
     sim->stats.starts += model->starts;
     sim->stats.stops += model->stops;
     sim->stats.raised += model->is_raised;
+    sim->stats.upgraded += model->rounds_at != 0;
     map_deinit(&model->runs);
+    map_deinit(&model->flow.rounds);
     zone_table_free(model->zones);
     free(model);
 }

@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "scheduler/scheduler.h"
 #include "stack.h"
+#include "state/level.h"
 #include "state/members.h"
 #include "state_check.h"
 
@@ -13,7 +14,11 @@
 enum {
     PENDING_MAX = 256, /* the scheduler's commands in flight */
     RUNNING_MAX = 512, /* of one session, as far as they have not ended */
-    MODEL_JOBS_MAX = 12,
+    DRAWN_JOBS_MAX = 12,
+    FLOW_JOBS = 10,
+    MODEL_JOBS_MAX = DRAWN_JOBS_MAX + FLOW_JOBS + 2, /* with the child and the notifier */
+    PARENTS_MAX = 2,
+    WAIT_DIVISOR = 120,  /* a message that was given up is tried again after 30 s */
     STACK_EVERY = 50,    /* units between two calls of EVENT_STACK */
     RESEND_AFTER = 2000, /* units until a report is repeated that has no effect in the state */
     COMMAND_BYTES_MAX = 1 << 20,
@@ -29,7 +34,8 @@ struct attempt {
     uint32_t attempt;
     uint64_t started_at, finish_at, sent_at;
     enum run_status outcome;
-    uint8_t retry; /* enum chronos_retry */
+    uint8_t retry;       /* enum chronos_retry */
+    int32_t status_code; /* of a message; 0: it is none */
     bool started_seen;
     bool is_given_back; /* it never started, because the node is stopping */
 };
@@ -69,7 +75,19 @@ struct model_range {
     bool at_least, is_paused;
 };
 
+/* What the receiver knows of a job. */
+struct heard {
+    enum job_event last;
+    int64_t troubles;    /* a bit for each event since the last `recovered` */
+    uint64_t message_at; /* `created_at` of the newest message */
+    uint64_t end_number; /* of the newest run that a message has named */
+    bool has_level_2;    /* the notifier may have reported the job before level 3 */
+    bool is_known;       /* a message of level 3 was made about the job */
+    bool is_open;        /* ... since the last `recovered` that the notifier knows as delivered */
+};
+
 struct model_job {
+    char name[JOB_NAME_TEXT_SIZE];
     uint64_t serial;
     struct id id;
     struct schedule *schedule;
@@ -83,6 +101,14 @@ struct model_job {
     uint32_t slot_count, slot_capacity;
     struct model_range ranges[140];
     uint32_t range_count;
+    uint64_t enabled_at, disabled_at; /* indexes of entries; disabled_at 0: it is enabled */
+    const struct model_job *parents[PARENTS_MAX];
+    uint32_t parent_count;
+    enum link_on on;
+    bool is_any, is_in_flow;
+    int64_t newest_ms;      /* the latest scheduled time of the runs that have ended */
+    enum run_status result; /* of the run that ended last, if it has that time; otherwise PENDING */
+    struct heard heard;
 };
 
 struct model_run {
@@ -101,21 +127,44 @@ struct model_run {
     uint64_t session;
     bool has_lock;
     uint64_t started[2]; /* bits: attempts that were started */
+    uint64_t created_at; /* index of the entry */
+    uint64_t end_number; /* counts the runs that end at level 3 */
+    struct turn *turn;
+    struct model_message *message; /* NULL: it is none */
+    bool was_received;             /* of a message */
+    bool is_untold;                /* it failed, and a message must name it */
     struct model_run *next;
 };
 
 /* What users do with the rules of feature level 2 in one run (duties.c). */
 struct duties {
-    bool has_rules, has_pauses;       /* without pauses there is a notifier, whom nothing keeps quiet */
+    bool has_rules, has_pauses;       /* before level 3 there is a notifier only without pauses */
     uint64_t parent, child, notifier; /* serials; 0: none yet */
     struct id parent_id;              /* of the job that `child` is about to depend on */
     uint64_t ended, followed;         /* ends of the parent, and runs of the child */
     uint64_t failed, told;            /* runs that failed, and those in messages */
     int64_t paused_from_ms, paused_until_ms, changed_ms;
+    int64_t tells; /* the notifier's events */
+    bool tells_repeats;
+};
+
+struct flow {
+    bool is_wanted;
+    uint32_t job_count;   /* created so far */
+    uint64_t complete_at; /* index of the entry that created the last one */
+    struct map rounds;
+    struct model_round *first_round;
+};
+
+struct receiver {
+    uint64_t down_until, ends;
+    const struct model_job *refused; /* messages about it get a 400 */
 };
 
 struct model {
     struct duties duties;
+    struct flow flow;
+    struct receiver receiver;
     struct model_job jobs[MODEL_JOBS_MAX];
     uint32_t job_count, wanted;
     struct map runs;
@@ -129,7 +178,9 @@ struct model {
     bool is_tagged;             /* the current entry has feature level 2 */
     enum command_type type;
     bool sets_clock, stops_nodes, is_raised;
-    uint64_t raises_at; /* when the feature level may rise; UINT64_MAX: never */
+    uint32_t level;                  /* feature level of the current entry */
+    uint64_t raises_at, upgrades_at; /* when it may rise to 2, and to 3; UINT64_MAX: never */
+    uint64_t rounds_at;              /* index of the entry that brought level 3; 0: none */
     uint64_t stops;
     int64_t clock_ms; /* how far all wall clocks are ahead */
     struct id_source ids;
@@ -174,8 +225,14 @@ void leader_end(struct node *node);
 /* Proposes a command on the current leader, as a client or another node would. False: no leader accepted it. ret_at
  * may be NULL. */
 bool leader_forward(struct sim *sim, const struct node *from, struct buffer *command, struct raft_log_id *ret_at);
+struct job_spec leader_draw_spec(struct sim *sim, uint32_t number);
+/* Encodes the command. False: the scheduler can't give its part now. */
+bool leader_enable(struct sim *sim, struct node *node, const struct model_job *job, bool enabled,
+                   struct buffer *command);
 
 /* --- model.c --- */
+struct model_job *model_job_of(struct sim *sim, uint64_t serial);     /* NULL: there is none */
+struct model_job *model_job_named(struct sim *sim, const char *name); /* it must exist */
 void model_apply(struct sim *sim, struct node *node, const struct blob *blob);
 struct model_run *model_find(struct sim *sim, const struct id *execution);
 void model_start(struct sim *sim, const struct node *node, const struct id *execution, uint32_t attempt);
@@ -190,7 +247,30 @@ void duties_job(struct sim *sim, struct model_job *job, const struct job_spec *s
 void duties_slot(struct sim *sim, const struct model_job *job, int64_t slot_ms, bool is_paused);
 void duties_open(struct sim *sim, struct model_job *job, struct model_run *run, const struct open_run *open);
 void duties_closed(struct sim *sim, const struct state_change *change);
-void duties_end(struct sim *sim); /* all runs have ended */
+void duties_follow(struct sim *sim, const struct model_run *run, const struct id *round); /* call it for a new run */
+void duties_end(struct sim *sim);                                                         /* all runs have ended */
+
+/* --- flow.c: jobs that depend on each other, at feature level 3 --- */
+bool flow_is_busy(const struct sim *sim);                                      /* users work on the flow */
+bool flow_command(struct sim *sim, struct node *node, struct buffer *command); /* false: another one, please */
+void flow_job(struct sim *sim, struct model_job *job);                         /* call it for a new job */
+
+/* --- rounds.c: rules for rounds and joins --- */
+void rounds_open(struct sim *sim, struct model_run *run, const struct open_run *open); /* call it for a new run */
+/* The same for a run that is skipped at once. Returns its round. */
+struct id rounds_skipped(struct sim *sim, struct node *node, struct model_run *run, enum reason reason);
+void rounds_closed(struct sim *sim, const struct model_run *run);
+/* A dependent run that an end of level 2 has started begins a round of its own. */
+bool rounds_is_of_level_2(const struct model_run *dependent, const struct id *round);
+void rounds_end(struct sim *sim, struct state_view *view); /* all is quiet */
+
+/* --- receiver.c: rules for messages --- */
+void receiver_open(struct sim *sim, struct model_run *run, const struct open_run *open); /* for a new message */
+void receiver_closed(struct sim *sim, struct model_run *run);                            /* for any run */
+void receiver_request(struct sim *sim, struct attempt *attempt); /* decides the outcome, if the run is a message */
+void receiver_disturb(struct sim *sim);                          /* may begin a fault of the receiver */
+void receiver_upgrade(struct sim *sim);                          /* level 3 begins */
+void receiver_end(struct sim *sim, struct state_view *view);     /* all is quiet */
 
 /* --- rules.c: rules for runs; model.c calls them before it applies a change to the model --- */
 void rules_entry(struct sim *sim, struct bytes command);
