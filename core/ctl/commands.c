@@ -519,7 +519,7 @@ static const struct command commands[] = {
      "  chronosctl job diff nightly 3\n"},
     {"job", "rollback", "JOB [VERSION]", 1, 2, rollback_flags, run_job_rollback,
      "Go back to an earlier version of a job",
-     "The default is the version before the present one. The job stays enabled or disabled.\n"
+     "The default is the version before the present one. The job stays enabled or disabled, and keeps depends_on.\n"
      "\n"
      "Examples:\n"
      "  chronosctl job rollback nightly\n"

@@ -66,6 +66,7 @@ class Alerts(CtlCase):
         self.node.delete("/api/v1/jobs/nas")
         self.out("job", "apply", "-f", self.file("jobs.yaml", exported))
         self.assertEqual(self.job("nas")["ping_url"], url)
+        self.assertRegex(self.out("job", "renew-ping-url", "nas"), f"reports to {PUBLIC_URL}/ping/")
 
     def test_a_notifier_that_cannot_deliver(self):
         self.status = 503

@@ -3,12 +3,14 @@
 cases that decide a job's health."""
 import hashlib
 import json
+import time
 import unittest
 
 from ctl import REFUSED, CtlCase
 from harness import Node, Receiver, TestCase, wait_for
 from members import Cluster, write
 
+HOLD_AFTER_S, HOLDS_PER_ENTRY = 300 / 50, 64  # HOLD_AFTER_MS with CHRONOS_TEST_RETRY_SCALE, HOLDS_PER_ENTRY_MAX
 GPU = {"tags": {"gpu": "yes"}}
 
 
@@ -175,20 +177,24 @@ class Nodes(TestCase):
             wait_for(lambda: first.status()["feature_level"] == 3, "feature level 3")
             write(first, name="train", schedule="@manually", command="true", placement=GPU)
             self.assertEqual(first.ended(first.trigger("train")["id"])["node_id"], gpu.name)
+            killed = time.monotonic()
             gpu.kill9()
             for node in cluster.running():
                 self.assertEqual(becomes(node, "train", "held")["reason"], 'no running node has the executor "shell" and the tag gpu=yes')
+            self.assertGreater(time.monotonic() - killed, HOLD_AFTER_S)
             gpu.start()
             for node in cluster.nodes:
                 becomes(node, "train", "ok")
 
     def test_held_without_its_executor(self):
         with Node() as node:
-            node.create(name="script", schedule="@daily", command="true")
+            for name in ["script"] + [f"script-{number}" for number in range(HOLDS_PER_ENTRY)]:
+                node.create(name=name, schedule="@daily", command="true")
             self.assertEqual(node.stop(), 0)
             node.config = "executors: {shell: false}\n"
             node.start()
             self.assertEqual(becomes(node, "script", "held")["reason"], 'no node has the executor "shell"')
+            wait_for(lambda: len(names(node, "health=held")) == HOLDS_PER_ENTRY + 1, "all jobs to be held")
             self.assertEqual(node.stop(), 0)
             node.config = None
             node.start()

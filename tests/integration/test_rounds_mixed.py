@@ -1,11 +1,12 @@
 # ctest: once release
-"""Joins and blocked jobs together with outages, disabled parents, edits and notifiers. The clock moves as in test_rounds.py."""
+"""Joins, blocked jobs and owed messages together with outages, disabled parents and edits. The clock moves as in test_rounds.py."""
 import unittest
 
 from harness import instant
 from test_rounds import TUESDAY, StageCase, at
 
-from laws.clock import MONDAY
+from laws.clock import HOUR_S, MONDAY
+from laws.stage import RETRY_SCALE
 
 
 class JoinTest(StageCase):
@@ -97,6 +98,29 @@ class BlockedTest(StageCase):
         self.job("a")
         self.assertEqual(self.job("b", "a", max_runs=2, jitter="1m")["warnings"],
                          [f"{field}: has no effect, because the job has no schedule" for field in ("max_runs", "jitter")])
+
+
+class OwedTest(StageCase):
+    def setUp(self):
+        super().setUp()
+        self.api("PUT", "/notifiers/chat", self.inbox.notifier("chat"))
+        self.job("a")
+        self.inbox.refuses = lambda notice: True
+        self.fail_once("a")
+        self.eventually(lambda: self.stage.get("/notifiers/chat")["health"]["state"], "failing")
+        self.inbox.refuses = lambda notice: False
+
+    def test_the_next_try_comes_after_an_hour(self):  # ALERT_RETRY_MS
+        self.stage.let_retries_come()
+        self.eventually(lambda: self.inbox.events("chat"), [("a", "failed")])
+        given_up, sent = sorted(self.stage.get("/notifiers/chat/executions")["executions"], key=lambda run: run["id"])
+        self.assertGreaterEqual(instant(sent["scheduled_time"]) - instant(given_up["completed_at"]), HOUR_S / RETRY_SCALE - 1)
+
+    def test_a_test_message_that_arrives_brings_it_at_once(self):
+        self.api("POST", "/notifiers/chat/test")
+        self.eventually(lambda: self.inbox.events("chat"), [("sample", "failed"), ("a", "failed")])
+        given_up, _, sent = sorted(self.stage.get("/notifiers/chat/executions")["executions"], key=lambda run: run["id"])
+        self.assertLess(instant(sent["scheduled_time"]) - instant(given_up["completed_at"]), HOUR_S / RETRY_SCALE - 1)
 
 
 if __name__ == "__main__":
