@@ -140,7 +140,7 @@ def rollback(world, job):
         raise NothingToDo
     version, name, fields = job.earlier[-1]
     unless_refused((409, 422), world, "POST", f"/jobs/{job.id}/rollback/{version}?dry_run=true")
-    change(world, job, name, fields)
+    change(world, job, name, {**fields, "depends_on": job.parents})  # a rollback keeps the parents
     world.api("POST", f"/jobs/{job.id}/rollback/{version}")
 
 

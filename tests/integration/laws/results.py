@@ -36,7 +36,8 @@ def counts_for_health(world, run):
 
 def replay_counts(world, run):
     original, job = world.replays[run["id"]]
-    if next((fields for version, _, fields in job.earlier if version >= original["job_version"]), job.fields) != job.fields:
+    then = next((fields for version, _, fields in job.earlier if version >= original["job_version"]), job.fields)
+    if {**then, "depends_on": None} != {**job.fields, "depends_on": None}:  # versions do not hold the parents
         return False
     is_newest = all(other["time"] <= run["time"] for other in world.history(job.key) if other["step"] < run["step"])
     return True if is_newest and counts_for_health(world, original) else None
