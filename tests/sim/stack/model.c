@@ -166,7 +166,8 @@ static void job_changes(struct sim *sim, const struct state_change *change)
     if (job == NULL) {
         sim_require(sim, model->job_count < MODEL_JOBS_MAX, "stack: names make few jobs", NULL);
         job = &model->jobs[model->job_count++];
-        *job = (struct model_job){.serial = change->serial, .mark_ms = change->marks.mark_ms};
+        *job = (struct model_job){
+            .serial = change->serial, .mark_ms = change->marks.mark_ms, .created_at = model->applied};
         memcpy(job->name, spec.name, sizeof job->name);
         flow_job(sim, job);
     } else {

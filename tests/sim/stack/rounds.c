@@ -63,6 +63,15 @@ static _Noreturn void fail_step(struct sim *sim, const struct model_round *round
     sim_fail(sim, "%s: %s in round %s", rule, job->name, text);
 }
 
+static void trace_step(struct sim *sim, const struct turn *turn, const char *what, const char *how)
+{
+    char text[ID_TEXT_SIZE];
+    if (!sim->trace)
+        return;
+    id_format("exec_", &turn->round->id, text);
+    TRACE(sim, NULL, "round %s: %s %s (%s)", text, turn->job->name, what, how);
+}
+
 /* A failure outweighs a cancelled run, and that a success. */
 static bool is_as_asked(const struct turn *turn, const struct model_job *dependent)
 {
@@ -126,14 +135,15 @@ static void check_start(struct sim *sim, const struct turn *turn, const struct c
         fail_step(sim, turn->round, job, "joins: a job starts twice after the same ends");
 }
 
-/* Whether the parent's first turn in the round has started the job, or still can. */
+/* Whether the parent's first turn in the round has started the job, or still can. An end starts no job that is created
+ * after it. */
 static bool can_start(const struct sim *sim, const struct model_round *round, const struct model_job *parent,
                       const struct model_job *job)
 {
     const struct turn *first = newest_turn(sim, round, parent);
     while (first != NULL && first->earlier != NULL)
         first = first->earlier;
-    return first != NULL && (first->open > 0 || is_as_asked(first, job));
+    return first != NULL && (first->open > 0 || (first->ended_at > job->created_at && is_as_asked(first, job)));
 }
 
 /* The run names the parent's run, unless the parent had none. */
@@ -217,6 +227,7 @@ static void join_turn(struct sim *sim, struct model_run *run, const struct cause
         struct turn *turn = sim_alloc(sim, sizeof *turn);
         *turn = (struct turn){.job = job, .round = round, .began_at = run->created_at, .earlier = step->newest};
         step->newest = turn;
+        trace_step(sim, turn, "begins", run_trigger_name(cause->trigger));
         if (cause->trigger == TRIGGER_DEPENDENCY && !rounds_is_of_level_2(run, &cause->round))
             check_dependent(sim, turn, cause);
     }
@@ -270,6 +281,7 @@ struct id rounds_skipped(struct sim *sim, struct node *node, struct model_run *r
 void rounds_closed(struct sim *sim, const struct model_run *run)
 {
     struct turn *turn = run->turn;
+    trace_step(sim, turn, "ends", run_status_name(run->status));
     turn->open--;
     turn->ended_at = sim->model->applied;
     turn->has_success |= run->status == RUN_SUCCESS;

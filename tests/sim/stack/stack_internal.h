@@ -101,7 +101,7 @@ struct model_job {
     uint32_t slot_count, slot_capacity;
     struct model_range ranges[140];
     uint32_t range_count;
-    uint64_t enabled_at, disabled_at; /* indexes of entries; disabled_at 0: it is enabled */
+    uint64_t created_at, enabled_at, disabled_at; /* indexes of entries; disabled_at 0: it is enabled */
     const struct model_job *parents[PARENTS_MAX];
     uint32_t parent_count;
     enum link_on on;
