@@ -222,12 +222,21 @@ static void check_delay(struct sim *sim, const struct model_job *job, const stru
                  (long long)(open->scheduled_ms + delay_ms - sim->model->wall_ms));
 }
 
+/* Level 2 counts a slot once if it runs again right after the clock was set back. Its results must not change. */
+static void count_run(struct sim *sim, struct model_job *job, int64_t slot_ms)
+{
+    job->counted += sim->model->level >= LEVEL_ROUNDS || job->counted == 0 || slot_ms != job->counted_slot_ms;
+    job->counted_slot_ms = slot_ms;
+    if (job->max_runs > 0 && job->counted > job->max_runs)
+        sim_fail(sim, "max_runs: job %llu has %lld runs", (unsigned long long)job->serial, (long long)job->counted);
+}
+
 void duties_open(struct sim *sim, struct model_job *job, struct model_run *run, const struct open_run *open)
 {
     struct duties *duties = &sim->model->duties;
     bool is_new = run->phase == 0, is_slot = open->trigger == TRIGGER_SCHEDULE || open->trigger == TRIGGER_CATCHUP;
-    if (is_new && is_slot && !job->on_all && ++job->counted > job->max_runs && job->max_runs > 0)
-        sim_fail(sim, "max_runs: job %llu has %lld runs", (unsigned long long)job->serial, (long long)job->counted);
+    if (is_new && is_slot && !job->on_all)
+        count_run(sim, job, open->scheduled_ms);
     if (is_new && open->trigger == TRIGGER_NOTIFICATION)
         duties->told += count_told(open);
     run->has_lock = open->extras.locks.size > 0;

@@ -95,7 +95,7 @@ struct model_job {
     int64_t mark_ms;
     int64_t passed_ms, behind_ms;  /* the mark before it moved back, and how far the clock was behind the stamps then */
     bool enabled, deleted, on_all; /* on_all: placement `all` */
-    int64_t max_runs, counted, jitter_ms;
+    int64_t max_runs, counted, counted_slot_ms, jitter_ms;
     bool lets_one_wait; /* `queue`: further slots are skipped */
     int64_t *slots;     /* slots that became runs since the mark last moved */
     uint32_t slot_count, slot_capacity;
