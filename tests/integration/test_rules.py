@@ -56,7 +56,10 @@ class Rules(TestCase):
     def test_failures_in_a_row(self):
         self.node.create(name="a", schedule=EVERY_SECOND, command="exit 1", disable_on_failure=2)
         self.assertEqual(self.disabled("a"), "failures")
-        self.assertEqual(self.node.post("/api/v1/jobs/a/disable").json["disabled_reason"], "failures")  # nothing to change
+        self.assertEqual(self.job("a")["health"]["state"], "failing")
+        acknowledged = self.node.post("/api/v1/jobs/a/disable").json
+        self.assertEqual((acknowledged["disabled_reason"], acknowledged["health"]["state"]), ("user", "disabled"))
+        self.assertEqual(self.node.post("/api/v1/jobs/a/disable").json["version"], acknowledged["version"])  # nothing to change
 
     def test_delete_after_the_last_run(self):
         self.node.create(name="a", schedule=EVERY_SECOND, command="sleep 1", max_runs=1, after_last="delete")
