@@ -626,9 +626,9 @@ enum status apply_job_enable(struct apply *a)
     a->result->version = job.row.version;
     if (command.expected_version != 0 && command.expected_version != job.row.version)
         return apply_refuse(a, STATUS_VERSION_MISMATCH);
-    /* A person who disables a failing job that has stopped by itself acknowledges the failure. */
+    /* A person who disables a job that has stopped by itself acknowledges its last result. */
     const bool acknowledges =
-        a->is_level_3 && !command.enabled && job.marks.failures > 0 &&
+        a->is_level_3 && !command.enabled &&
         (job.marks.flags & (MARKS_DISABLED_ITSELF | MARKS_IS_QUARANTINED)) == MARKS_DISABLED_ITSELF;
     if (acknowledges)
         job.marks.flags &= (uint16_t)~MARKS_DISABLED_ITSELF;

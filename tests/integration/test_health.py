@@ -3,10 +3,12 @@
 cases that decide a job's health."""
 import hashlib
 import json
+import os
+import subprocess
 import time
 import unittest
 
-from ctl import REFUSED, CtlCase
+from ctl import CTL, REFUSED, CtlCase
 from harness import Node, Receiver, TestCase, wait_for
 from members import Cluster, write
 
@@ -153,6 +155,17 @@ class Scope(TestCase):
         self.assertNotIn("their-job", json.dumps([attention, self.seen("/jobs/our-step")]))
         in_round = self.seen(f"/executions?round={self.node.executions('their-job')[0]['id']}")["executions"]
         self.assertEqual([run["job_name"] for run in in_round], ["our-step"])
+
+    def test_an_export_of_the_own_jobs_imports(self):
+        self.node.put("/api/v1/notifiers/ops", {"command": "true"})
+        self.node.put("/api/v1/locks/db", {"capacity": 2})
+        self.node.create(name="our-job", schedule="@daily", command="true")
+        token = self.node.post("/api/v1/tokens", {"name": "editor", "role": "editor", "name_prefix": "our-"}).json["token"]
+        environment = os.environ | {"CHRONOSCTL_SERVER": f"127.0.0.1:{self.node.port}", "CHRONOS_TOKEN": token}
+        for verb in ("export", "import"):
+            done = subprocess.run([CTL, "job", verb, "-f", self.node.work / "jobs.yaml"], env=environment, capture_output=True, text=True)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("3 unchanged", done.stdout + done.stderr)
 
     def test_runs_of_other_jobs_at_a_lock_are_hidden(self):
         for name, locks in (("their-holder", ["db", "theirs"]), ("their-waiter", ["db"]), ("our-waiter", ["db"])):
