@@ -42,10 +42,12 @@ static bool is_counted(const struct job_spec *spec, const struct decided_slot *s
     return spec->rules.max_runs > 0 && (slot->trigger == TRIGGER_SCHEDULE || slot->trigger == TRIGGER_CATCHUP);
 }
 
-/* A run on each node counts once. */
-static bool has_counted(const struct job_tally *tally, const struct decided_slot *slot)
+/* A run on each node counts once. At level 3, a slot that runs again after the clock was set back counts again. */
+static bool has_counted(const struct apply *a, const struct job_spec *spec, const struct job_tally *tally,
+                        const struct decided_slot *slot)
 {
-    return tally->runs > 0 && tally->counted_slot_ms == slot->scheduled_ms;
+    bool has_siblings = spec->placement == PLACEMENT_ALL || !a->is_level_3;
+    return has_siblings && tally->runs > 0 && tally->counted_slot_ms == slot->scheduled_ms;
 }
 
 enum status may_begin(struct apply *a, const struct job_spec *spec, const struct decided_slot *slot, bool *ret)
@@ -55,7 +57,7 @@ enum status may_begin(struct apply *a, const struct job_spec *spec, const struct
     if (!is_counted(spec, slot))
         return STATUS_OK;
     enum status status = load_tally(a, spec->serial, &tally);
-    *ret = status || has_counted(&tally, slot) || tally.runs < spec->rules.max_runs;
+    *ret = status || has_counted(a, spec, &tally, slot) || tally.runs < spec->rules.max_runs;
     return status;
 }
 
@@ -65,7 +67,7 @@ enum status count_slot(struct apply *a, const struct job_spec *spec, const struc
     if (!is_counted(spec, slot))
         return STATUS_OK;
     enum status status = load_tally(a, spec->serial, &tally);
-    if (status || has_counted(&tally, slot))
+    if (status || has_counted(a, spec, &tally, slot))
         return status;
     tally.runs++;
     tally.counted_slot_ms = slot->scheduled_ms;
