@@ -185,6 +185,16 @@ static int64_t troubles_of(struct sim *sim, struct state_view *view, const struc
     return health.troubles;
 }
 
+/* The trouble that gives a job its health. */
+static int64_t most_serious(int64_t troubles)
+{
+    static const int64_t order[] = {TROUBLE_HELD, TROUBLE_FAILED, TROUBLE_BLOCKED};
+    for (size_t i = 0; i < sizeof order / sizeof order[0]; i++)
+        if ((troubles & order[i]) != 0)
+            return order[i];
+    return troubles;
+}
+
 /* An alert stays open while the job has a trouble that the notifier does not report. A disabled job opens none. */
 static void check_last(struct sim *sim, const struct model_job *job, int64_t troubles)
 {
@@ -192,7 +202,8 @@ static void check_last(struct sim *sim, const struct model_job *job, int64_t tro
     const int64_t reported = troubles & sim->model->duties.tells;
     bool is_right = troubles != 0 || heard->troubles == 0;
     if (reported != 0 && (job->enabled || heard->is_open))
-        is_right = (reported >> heard->last & 1) != 0 && (heard->has_level_2 || (reported & ~heard->troubles) == 0);
+        is_right = (reported >> heard->last & 1) != 0 &&
+                   (heard->has_level_2 || (most_serious(reported) & heard->troubles) != 0);
     if (!is_right && (heard->is_known || !heard->has_level_2))
         sim_fail(sim, "last message: it is `%s`, and %s has the troubles %#llx", job_event_name(heard->last), job->name,
                  (unsigned long long)troubles);
