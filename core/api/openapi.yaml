@@ -1082,7 +1082,7 @@ types:
     next_cursor: text or null
   NewNotifier:
     description?: text 0..JOB_DESCRIPTION_MAX
-    on?: list of NotifierEvent - default all
+    on?: list of NotifierEvent - default all but blocked
     tags?: map 0..JOB_TAGS_MAX of text - jobs with these tags; default all jobs
     executor?: text - http, smtp, shell or another plugin
     config?: map of any - options of the executor

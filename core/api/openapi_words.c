@@ -51,7 +51,7 @@ static const struct words {
              {"ExplainResult", explain_result_word, 0, EXPLAIN_RESULT_COUNT, true},
              {"DisabledReason", disabled_word, DISABLED_NONE + 1, DISABLED_COUNT, true},
              {"HealthState", health_word, 0, HEALTH_COUNT, true},
-             {"NotifierEvent", notifier_event_name, 0, EVENT_COUNT, true}};
+             {"NotifierEvent", notifier_event_name, 0, EVENT_COUNT, false}};
 
 static bool is_name(struct bytes text, const char *name)
 {

@@ -139,6 +139,7 @@ static enum status find_pair(struct collection *c, uint64_t parent, struct link_
     const int64_t at_ms = c->arrival->step.row.scheduled_ms, half_ms = c->arrival->times.period_ms / 2;
     struct execution_row run;
     struct job_marks marks;
+    int64_t open_ms = 0; /* the nearest due time with an open run: under `placement: all` it has no result yet */
     enum status status = need_marks(c->a, parent, &marks);
     *ret_execution = (struct id){{0}};
     for (struct id at = marks.newest;
@@ -146,6 +147,8 @@ static enum status find_pair(struct collection *c, uint64_t parent, struct link_
         const int64_t gap_ms = run.scheduled_ms - at_ms;
         if (run.trigger == TRIGGER_CATCHUP && gap_ms < -half_ms)
             break;
+        if (run.status == RUN_PENDING && llabs(gap_ms) < llabs(open_ms - at_ms))
+            open_ms = run.scheduled_ms;
         if (run.status == RUN_PENDING || gap_ms < -half_ms || gap_ms >= half_ms ||
             (run.trigger != TRIGGER_CATCHUP && run.trigger != TRIGGER_SCHEDULE && run.trigger != TRIGGER_DEPENDENCY))
             continue;
@@ -159,6 +162,8 @@ static enum status find_pair(struct collection *c, uint64_t parent, struct link_
         link->scheduled_ms = run.scheduled_ms;
         link->end = step_end_of(parent, run.status, REASON_NONE);
     }
+    if (open_ms == link->scheduled_ms)
+        *ret_execution = (struct id){{0}};
     link->execution = KEY_BYTES(*ret_execution);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
