@@ -201,6 +201,11 @@ class Node:
         assert answer.status == 202, answer
         return answer.json
 
+    def end_schedule(self, job):
+        """No further time comes due. Disabling would also skip the runs that wait, of which a slow machine has some."""
+        answer = self.patch(f"/api/v1/jobs/{job}", {"schedule": "@manually"})
+        assert answer.status == 200, answer
+
     def execution(self, identifier):
         answer = self.get(f"/api/v1/executions/{identifier}")
         assert answer.status == 200, answer

@@ -105,8 +105,7 @@ class CrashTest(TestCase):
 
     def check_slots(self, node, created):
         for name in created:
-            answer = node.post(f"/api/v1/jobs/{name}/disable")
-            self.assertEqual(answer.status, 200, answer)
+            node.end_schedule(name)
         wait_for(lambda: not node.executions(status="running") and not node.executions(status="pending"),
                  "every run to end", 90)
         for name, job in created.items():

@@ -141,9 +141,8 @@ class DowntimeTest(TestCase):
     DOWN_S = 13
 
     def check(self, node, name, created):
-        """Every second from creation to disable has one run or is in one range; returns runs by trigger, and the ranges."""
-        answer = node.post(f"{JOBS}/{name}/disable")
-        self.assertEqual(answer.status, 200, answer)
+        """Every second of the schedule has one run or is in one range; returns runs by trigger, and the ranges."""
+        node.end_schedule(name)
         wait_for(lambda: all(r["status"] in ENDED for r in node.executions(name)), f"the runs of {name}")
         runs = node.executions(name)[::-1]
         ranges = node.get(f"{JOBS}/{name}/missed").json["missed"]
@@ -401,7 +400,7 @@ class StopTest(TestCase):
             self.assertEqual(node.stop(), 0, node.log())
             node.start()
         for name in names:
-            self.assertEqual(node.post(f"{JOBS}/{name}/disable").status, 200)
+            node.end_schedule(name)
         wait_for(lambda: all(r["status"] in ENDED for r in node.executions()), "all runs to end")
         runs = node.executions()
         self.assertEqual([r for r in runs if r["status"] != "success" or len(r["attempts"]) != 1], [])

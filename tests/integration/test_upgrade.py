@@ -154,7 +154,7 @@ class UnderLoad(UpgradeCase):
 
     def verdict(self, ran):
         """Nothing is lost or repeated."""
-        self.assertEqual(self.cluster.nodes[0].post(f"/api/v1/jobs/{self.tick}/disable").status, 200)
+        self.cluster.nodes[0].end_schedule(self.tick)
         self.writer.stop()
         self.cluster.settle()
         slots = self.slots()

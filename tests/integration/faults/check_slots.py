@@ -7,6 +7,7 @@ decides what may happen instead of a successful run:
                              left the run before it without a node
     concurrency replace      cancelled (replaced) or skipped (superseded), if the next run was decided by then and is of a newer slot
     missed_run_policy execute_one    a range in /missed, of slots that were older than misfire_threshold when they were decided
+    any job                  skipped (disabled), if the run still waited when the test disabled the job
     placement all            lost, if a fault affected the run's node
 
 The command of a successful run leaves a trace. The command begins not before its slot (less what the fastest clock was ahead), and not
@@ -306,6 +307,8 @@ class JobCheck:
         elif (status, reason) in (("cancelled", "replaced"), ("skipped", "superseded")) and concurrency == "replace":
             self.verdict.skipped[reason] += 1
             self.check_replaced(run)
+        elif (status, reason) == ("skipped", "disabled") and run.json["completed_at"] == self.job["updated_at"]:
+            self.verdict.skipped[reason] += 1
         elif status == "lost" and self.is_for_all and disturbed(unplanned(self.disturbances), run.slot - RECOVERY_S,
                                                                 instant(run.json["completed_at"])):
             self.verdict.skipped["lost"] += 1

@@ -100,10 +100,14 @@ class AllSlots(Judged):
         self.only("missing")
 
     def test_a_run_that_failed_or_was_skipped(self):
-        for status, reason in (("lost", "node_loss"), ("failed", None), ("skipped", "overlap"), ("cancelled", "replaced")):
+        for status, reason in (("lost", "node_loss"), ("failed", None), ("skipped", "overlap"), ("skipped", "disabled"), ("cancelled", "replaced")):
             with self.subTest(status=status):
                 self.add(4, status=status, reason=reason)
                 self.only("missing")
+
+    def test_a_run_that_waited_when_the_job_was_disabled(self):
+        self.add(9, status="skipped", reason="disabled", completed_at=rfc3339(BASE + 9.5))
+        self.assertEqual(self.judge().skipped, {"disabled": 1})
 
     def test_a_run_without_a_trace(self):
         self.traces = [t for t in self.traces if t["slot"] != 4]
