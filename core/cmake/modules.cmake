@@ -23,6 +23,8 @@ endfunction()
 
 # `ctest -j` counts tests that wait; a test that computes takes this many places. tests/run.sh has 3 or 4 for each processor.
 set(CHRONOS_COMPUTES 3)
+# After so many seconds such a test counts as hanging. On a single processor it gets a tenth of the time, beside the other suites.
+set(CHRONOS_HANGS_AFTER 900)
 set(CHRONOS_ONLY_TESTS "" CACHE STRING "Regular expression: build and run only the tests with these names; empty: all")
 
 # Sets `result` to whether CHRONOS_ONLY_TESTS selects the test.
@@ -47,5 +49,5 @@ function(chronos_unit_test name)
     return()
   endif()
   add_test(NAME unit.${name} COMMAND test_${name} ${arg_ARGUMENTS})
-  set_tests_properties(unit.${name} PROPERTIES TIMEOUT 300 PROCESSORS ${CHRONOS_COMPUTES})
+  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES})
 endfunction()

@@ -4,5 +4,5 @@ chronos_plugin(storage_lmdb
 
 if(CHRONOS_TESTS AND TARGET chronos_plugin_check)
   add_test(NAME conformance.lmdb COMMAND chronos_plugin_check $<TARGET_FILE:storage_lmdb>)
-  set_tests_properties(conformance.lmdb PROPERTIES TIMEOUT 300 PROCESSORS ${CHRONOS_COMPUTES})
+  set_tests_properties(conformance.lmdb PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES})
 endif()

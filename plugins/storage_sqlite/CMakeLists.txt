@@ -4,5 +4,5 @@ chronos_plugin(storage_sqlite
 
 if(CHRONOS_TESTS AND TARGET chronos_plugin_check)
   add_test(NAME conformance.sqlite COMMAND chronos_plugin_check $<TARGET_FILE:storage_sqlite>)
-  set_tests_properties(conformance.sqlite PROPERTIES TIMEOUT 300 PROCESSORS ${CHRONOS_COMPUTES})
+  set_tests_properties(conformance.sqlite PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES})
 endif()

@@ -45,7 +45,7 @@ add_dependencies(abi_fixtures abi_layout)
 
 if(TARGET chronos_plugin_check AND NOT CHRONOS_SANITIZE) # the simulators use it with sanitizers
   add_test(NAME conformance.memory COMMAND chronos_plugin_check --strict $<TARGET_FILE:abi_storage_memory>)
-  set_tests_properties(conformance.memory PROPERTIES TIMEOUT 300 PROCESSORS ${CHRONOS_COMPUTES})
+  set_tests_properties(conformance.memory PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES})
   add_test(NAME conformance.two_entries COMMAND chronos_plugin_check --cases file.exports $<TARGET_FILE:abi_good_executor>)
   add_test(NAME conformance.threadless COMMAND chronos_plugin_check --strict --job [[{"command": "echo done"}]]
     --job [[{"command": "echo begun; trap : TERM; while :; do sleep 0.1; done"}]] $<TARGET_FILE:abi_executor_threadless>)
