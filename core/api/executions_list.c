@@ -334,8 +334,7 @@ static enum status list_all(struct run_list_query *query, struct error *err)
 
 static bool is_indexed(const struct run_list_query *query)
 {
-    return query->has_status &&
-           (query->status == RUN_FAILED || query->status == RUN_TIMEOUT || query->status == RUN_LOST);
+    return query->has_status && run_status_is_failure(query->status);
 }
 
 static enum status list_indexed(struct run_list_query *query, const struct id *execution, struct error *err)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/history.h"
 #include "state/rounds_internal.h"
 
 enum { PAIRING_READS_MAX = 2000 }; /* runs that one end may look at in the history of the other parents */
@@ -21,7 +22,7 @@ static enum status put_end(struct collection *c, int64_t on, int64_t number)
     struct link_key key = link_between(LINK_PARENT, c->serial, step->serial);
     struct link_row link = {.on = on,
                             .round = number,
-                            .execution = {step->row.execution.bytes, id_is_zero(&step->row.execution) ? 0 : ID_SIZE},
+                            .execution = run_id_bytes(&step->row.execution),
                             .end = step->row.end,
                             .of_round = step->round,
                             .scheduled_ms = step->row.scheduled_ms,
@@ -117,21 +118,6 @@ static bool is_ahead(const struct collection *c, const struct link_row *link)
            link->scheduled_ms - arrived->scheduled_ms >= period_ms / 2;
 }
 
-/* An open run has the status PENDING. NOT_FOUND: retention has deleted it. */
-static enum status read_run(struct apply *a, const struct id *execution, struct execution_row *ret)
-{
-    struct open_run open;
-    struct bytes row;
-    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*execution), &row);
-    if (!status && execution_row_decode(row, ret, a->err))
-        return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(*execution));
-    if (status != STATUS_NOT_FOUND || (status = load_open(a, execution, &open)))
-        return status;
-    *ret = (struct execution_row){
-        .status = RUN_PENDING, .trigger = open.trigger, .previous = open.previous, .scheduled_ms = open.scheduled_ms};
-    return STATUS_OK;
-}
-
 /* Replaces the end in `link` by the parent's run that was due nearest to the arrived one, within half a period.
  * *ret_execution zero: it has none. */
 static enum status find_pair(struct collection *c, uint64_t parent, struct link_row *link, struct id *ret_execution)
@@ -142,8 +128,9 @@ static enum status find_pair(struct collection *c, uint64_t parent, struct link_
     int64_t open_ms = 0; /* the nearest due time with an open run: under `placement: all` it has no result yet */
     enum status status = need_marks(c->a, parent, &marks);
     *ret_execution = (struct id){{0}};
-    for (struct id at = marks.newest;
-         !status && c->reads++ < PAIRING_READS_MAX && !(status = read_run(c->a, &at, &run)); at = run.previous) {
+    for (struct id at = marks.newest; !status && c->reads++ < PAIRING_READS_MAX &&
+                                      !(status = history_read_run(c->a->state, &c->a->txn, &at, &run, c->a->err));
+         at = run.previous) {
         const int64_t gap_ms = run.scheduled_ms - at_ms;
         if (run.trigger == TRIGGER_CATCHUP && gap_ms < -half_ms)
             break;

@@ -52,11 +52,6 @@ enum status forget_health(struct apply *a, uint64_t serial)
 
 /* --- events --- */
 
-static struct bytes run_of(const struct id *execution)
-{
-    return (struct bytes){execution->bytes, id_is_zero(execution) ? 0 : ID_SIZE};
-}
-
 struct event_row health_event(const struct apply *a, uint64_t serial, const struct health_row *health,
                               enum job_event kind)
 {
@@ -67,7 +62,7 @@ struct event_row health_event(const struct apply *a, uint64_t serial, const stru
         event.reason = health->failed.reason;
         event.scheduled_ms = health->failed.scheduled_ms;
         event.attempts = health->failed.attempts;
-        event.executions = run_of(&health->failed.execution);
+        event.executions = run_id_bytes(&health->failed.execution);
         event.error = texts_one(health->failed.error);
         event.nodes = texts_one(health->failed.nodes);
     } else if (kind == EVENT_MISSED) {
@@ -75,16 +70,16 @@ struct event_row health_event(const struct apply *a, uint64_t serial, const stru
         event.reason = health->missed.reason;
         event.scheduled_ms = health->missed.since_ms;
         event.count = health->missed.count;
-        event.executions = run_of(&health->missed.execution);
+        event.executions = run_id_bytes(&health->missed.execution);
     } else if (kind == EVENT_BLOCKED) {
         event.status = RUN_SKIPPED;
         event.reason = REASON_PARENT;
         event.scheduled_ms = health->blocked.scheduled_ms;
-        event.executions = run_of(&health->blocked.execution);
+        event.executions = run_id_bytes(&health->blocked.execution);
         event.error = texts_one(health->blocked.error);
     } else if (kind == EVENT_RUNNING_TOO_LONG) {
         event.status = RUN_RUNNING;
-        event.executions = run_of(&health->slow.execution);
+        event.executions = run_id_bytes(&health->slow.execution);
     } else if (kind == EVENT_SILENT) {
         event.scheduled_ms = health->silent.since_ms;
     } else if (kind == EVENT_HELD) {
@@ -110,7 +105,7 @@ static enum status report(struct apply *a, uint64_t serial, const struct job_res
                               .is_repeat = count > 1,
                               .error = texts_one(result->error),
                               .nodes = texts_one(result->nodes),
-                              .executions = run_of(&result->execution)};
+                              .executions = run_id_bytes(&result->execution)};
     return add_event(a, &event);
 }
 

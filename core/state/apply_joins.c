@@ -64,9 +64,7 @@ enum status step_skip(struct apply *a, struct step *step, enum step_verdict verd
         return status;
     step->row.end.culprit = end->culprit;
     step->row.end.cause = end->cause;
-    struct event_row start = {.reason = REASON_PARENT,
-                              .error = texts_one(why),
-                              .executions = {execution->bytes, id_is_zero(execution) ? 0 : ID_SIZE}};
+    struct event_row start = {.reason = REASON_PARENT, .error = texts_one(why), .executions = run_id_bytes(execution)};
     return ask_leader(a, step, &start);
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "state/history.h"
 #include "state/members.h"
 #include "state/rounds_internal.h"
 
@@ -62,15 +63,11 @@ static enum status look_back(struct apply *a, const struct job_marks *marks, str
     enum status status = STATUS_OK;
     for (int i = 0; i < RUNS_READ_MAX && !status && !id_is_zero(&at); i++) {
         struct execution_row run;
-        struct open_run open;
-        struct bytes row;
-        if ((status = load_open(a, &at, &open)) != STATUS_NOT_FOUND) {
-            at = status ? at : open.previous;
+        status = history_read_run(a->state, &a->txn, &at, &run, a->err);
+        if (!status && run.status == RUN_PENDING) {
+            at = run.previous;
             continue;
         }
-        status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(at), &row);
-        if (!status && execution_row_decode(row, &run, a->err))
-            return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(at));
         if (!status && i == 0 && run.status == RUN_SKIPPED && run.scheduled_ms > marks->last_run_ms)
             status = take_skip(a, &at, &run, health);
         if (status || run.status == RUN_SUCCESS || marks->failures == 0)

@@ -5,13 +5,13 @@
 /* SUCCESS, FAILED, or SKIPPED for all that is neither. */
 static enum run_status kind_of(enum run_status status)
 {
-    if (status == RUN_FAILED || status == RUN_TIMEOUT || status == RUN_LOST)
+    if (run_status_is_failure(status))
         return RUN_FAILED;
     return status == RUN_SUCCESS ? RUN_SUCCESS : RUN_SKIPPED;
 }
 
-static enum status read_link(const struct state *state, struct store_txn *txn, const struct id *at,
-                             enum run_status *ret_status, struct id *ret_previous, struct error *err)
+enum status history_read_run(const struct state *state, struct store_txn *txn, const struct id *at,
+                             struct execution_row *ret, struct error *err)
 {
     struct execution_row ended = {.status = RUN_PENDING};
     struct open_run open;
@@ -26,8 +26,12 @@ static enum status read_link(const struct state *state, struct store_txn *txn, c
         status = table == STATE_OPEN ? open_run_decode(at, row, &open, err) : execution_row_decode(row, &ended, err);
     if (status)
         return status == STATUS_NOT_FOUND ? status : state_wrap_row(err, table, KEY_BYTES(*at));
-    *ret_status = ended.status;
-    *ret_previous = table == STATE_OPEN ? open.previous : ended.previous;
+    if (table == STATE_OPEN)
+        ended = (struct execution_row){.status = RUN_PENDING,
+                                       .trigger = open.trigger,
+                                       .previous = open.previous,
+                                       .scheduled_ms = open.scheduled_ms};
+    *ret = ended;
     return STATUS_OK;
 }
 
@@ -39,16 +43,17 @@ enum status history_find(const struct state *state, struct store_txn *txn, const
     struct id at = *newest;
     while (id_compare(&at, execution) != 0 && place.reads < HISTORY_SEARCH_MAX &&
            (place.is_newest_of_kind || !only_newest)) {
-        enum run_status newer = RUN_PENDING;
+        struct execution_row newer;
         place.next = at;
         place.reads++;
-        enum status result = read_link(state, txn, &place.next, &newer, &at, err);
+        enum status result = history_read_run(state, txn, &at, &newer, err);
         if (result == STATUS_NOT_FOUND)
             break;
         if (result)
             return result;
-        place.newer += newer != RUN_PENDING;
-        place.is_newest_of_kind &= kind_of(newer) != kind_of(status);
+        at = newer.previous;
+        place.newer += newer.status != RUN_PENDING;
+        place.is_newest_of_kind &= kind_of(newer.status) != kind_of(status);
     }
     place.is_found = id_compare(&at, execution) == 0 && place.reads < HISTORY_SEARCH_MAX;
     *ret = place;

@@ -4,6 +4,11 @@
 
 #include "state/state.h"
 
+/* One run of a job's chain. An open run has the status PENDING, and only `trigger`, `previous` and `scheduled_ms`.
+ * NOT_FOUND: retention has deleted it. */
+must_use enum status history_read_run(const struct state *state, struct store_txn *txn, const struct id *at,
+                                      struct execution_row *ret, struct error *err);
+
 /* The place of an ended run in the chain of its job. */
 struct history_place {
     bool is_found;          /* it is among the newest HISTORY_SEARCH_MAX runs; otherwise the rest is not set */

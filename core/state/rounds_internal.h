@@ -7,6 +7,12 @@
 #include "state/apply_internal.h"
 #include "state/rounds.h"
 
+/* The id of a run as a field of a row; empty for a zero id. */
+static inline struct bytes run_id_bytes(const struct id *execution)
+{
+    return (struct bytes){execution->bytes, id_is_zero(execution) ? 0 : ID_SIZE};
+}
+
 /* --- apply_steps.c: the rows of rounds --- */
 
 struct step {
