@@ -1,0 +1,153 @@
+# ctest: once release timeout=900
+"""The procedures of docs/troubleshooting.md, with the page's own commands (manual.py)."""
+import os
+import re
+import unittest
+
+from harness import wait_for
+from manual import BACKUP, TROUBLESHOOTING, ManualCase
+
+DATA = "/var/lib/chronos"
+MISSED = "missed"  # due times of an outage of more than scheduler.misfire_threshold, which a busy machine can cause
+
+
+class Starts(ManualCase):
+    def refuses(self, host, code, words):
+        """The node does not start, and the page's commands show this exit code and message."""
+        page = TROUBLESHOOTING["The node does not start"]
+        page.says(f"| {code} |")
+        host.shell("systemctl restart chronos", code=1)
+        self.assertIn(f"status={code}", host.shell(page["systemctl status chronos"], code=3))
+        wait_for(lambda: words in host.shell(page["journalctl"]), f'"{words}" in the log')
+
+    def starts(self, host):
+        host.shell("systemctl restart chronos")
+        self.goes_on()
+
+    def test_the_node_does_not_start(self):
+        page, host = TROUBLESHOOTING["The node does not start"], self.one_node()
+        config = host.path("/etc/chronos/chronos.yaml")
+        right = config.read_text()
+
+        config.write_text(right.replace("min_free", "min_fre"))
+        self.refuses(host, 78, page.says('storage.min_fre: unknown key; did you mean "min_free"?'))
+        self.assertIn("min_fre", host.shell(page["config validate"].replace("FILE", "/etc/chronos/chronos.yaml"), code=78))
+        self.assertIn("min_fre", host.shell(TROUBLESHOOTING["Troubleshooting"]["journalctl"].splitlines()[-1]))
+
+        config.write_text(right.replace("chronos-1", "other"))
+        self.refuses(host, 78, page.says('belongs to the node "chronos-1"'))
+
+        config.write_text(right.replace("0.0.0.0", "127.0.0.1"))
+        host.shell("systemd-run --unit other systemd-socket-activate -l 127.0.0.1:8080 true")
+        wait_for(lambda: "127.0.0.1:8080" in host.shell(page["ss -ltnp"]), "the other program to listen")
+        self.refuses(host, 1, page.says("listen on 127.0.0.1:8080: in use by another program"))
+        host.shell("systemctl stop other; rm /etc/chronos/installation.yaml /etc/chronos/tokens")
+
+        config.write_text(right.replace("0.0.0.0", "127.0.0.1") + "security: {strict: true}\n")
+        self.refuses(host, 78, page.says("security.strict: every account of this machine can run commands"))
+        host.shell(page["setup tokens"])
+        self.starts(host)
+
+        config.write_text(right)
+        host.shell(f"systemctl stop chronos; chown -R root: {DATA}/*")
+        self.refuses(host, 1, "Permission denied")
+        host.shell(page["chown"])
+        self.starts(host)
+        self.assertRegex(host.shell(TROUBLESHOOTING["Troubleshooting"]["cluster status"]), "Leader: +chronos-1")
+        self.account(host, MISSED)
+
+    def test_damaged_data(self):
+        page, host = TROUBLESHOOTING["Damaged data"], self.one_node()
+        host.shell("chronosctl cluster snapshot")
+        for damage, step, remedy in (
+                ("truncate -s 5000 state-*/*.*db", "move the folder away first", "mv state-* /root"),
+                ("truncate -s 100 snapshots/*", "Nothing, if the state is whole", ""),
+                ("find local -type f -exec sh -c 'echo damaged >$0' {} ';'", "Move it away.", "mv local /root"),
+                ("echo damaged >chronos-data", "Delete it: the next start writes it.", "rm chronos-data")):
+            page.says(step)
+            host.shell(f"systemctl stop chronos; cd {DATA}; {damage}")
+            if "state" in damage:
+                self.assertIn("state-", host.shell(f"runuser -u chronos -- {page['chronos store check']} {DATA}", code=1))
+            host.shell(f"cd {DATA}; {remedy}")
+            self.starts(host)
+        self.account(host, MISSED)
+
+
+class Symptoms(ManualCase):
+    def test_no_leader(self):
+        page, (one, two, three) = TROUBLESHOOTING["No leader"], self.three_nodes()
+        for host in (three, two):
+            host.shell("systemctl stop chronos")
+        status = page["cluster status"].replace("NODE", "127.0.0.1")
+        wait_for(lambda: re.search("Leader: +none", one.shell(status, code=None)), "the node to have no leader")
+        refused = one.request("POST", "/api/v1/jobs/tick/trigger")
+        TROUBLESHOOTING["A request fails"].says(f"| {refused.status} | `NO_LEADER`, `NO_QUORUM` |")
+        self.assertIn(refused.json["code"], ("NO_LEADER", "NO_QUORUM"))
+
+        for host in (one, two):
+            self.hosts.network.nft(host.number, "add rule inet faults in tcp dport 7000 drop")
+        page.says("Start those that are down.")
+        since = len(two.log())
+        two.shell("systemctl start --no-block chronos")
+        wait_for(lambda: any(page.says("node cannot be reached; trying on") in line and f"{one.address}:7000" in line
+                             for line in two.log()[since:].splitlines()), "the log to name the address")
+        self.hosts.network.heal()
+        three.shell("systemctl start --no-block chronos")
+        self.settled([one, two, three])
+        self.assertRegex(one.shell(status), "Leader: +chronos-")
+        self.account(one, MISSED, "node_lost")
+
+    def test_a_request_fails(self):
+        page, host = TROUBLESHOOTING["A request fails"], self.one_node()
+        host.shell("useradd -M visitor")
+        self.assertIn(BACKUP["If it does not work"].says("a token is needed"), host.shell("runuser -u visitor chronosctl job list || true"))
+        host.shell(f"usermod -a -G {page.says('chronos-admin')} visitor; runuser -u visitor chronosctl job list")
+        host.path("/root/job.yaml").write_text('name: other\nschedule: "@manually"\ncommand: date\n')
+        self.create(host, name="other")
+        self.assertEqual(host.request("POST", "/api/v1/jobs", {"name": "other", "schedule": "@manually", "command": "date"}).json["code"],
+                         page.says("NAME_TAKEN"))
+        host.shell(page["job apply"] + " -f job.yaml")
+        self.assertIn("date", host.shell("chronosctl job get other"))
+        self.account(host)
+
+    def test_the_disk_is_full(self):
+        page, host = TROUBLESHOOTING["The disk is full"], self.one_node()
+        disk = os.statvfs(host.root)
+        host.shell(f"mkdir /srv/other; fallocate -l {disk.f_bavail * disk.f_frsize - (1 << 20)} /srv/other/file")
+        wait_for(lambda: page.says('"critical"') in host.shell(page["curl"]), "the node to notice")
+        self.assertEqual(host.request("POST", "/api/v1/jobs/tick/trigger").json["code"], TROUBLESHOOTING["A request fails"].says("DISK_FULL"))
+        self.assertIn("/srv/other", host.shell(page["du -xh"]))
+        self.pass_a_due_time()
+        host.shell("rm /srv/other/file")
+        page.says("The node notices it by itself")
+        self.account(host, MISSED)
+
+    def test_a_certificate_is_refused(self):
+        page, host = TROUBLESHOOTING["A certificate is refused"], self.one_node()
+        sign = "openssl x509 -req -in https.csr -copy_extensions copy -CA ca.crt -CAkey ca.key -days {} -out https.crt"
+        host.shell(f"""cd /etc/chronos
+            openssl req -x509 -newkey ed25519 -nodes -subj /CN=authority -keyout ca.key -out ca.crt
+            openssl req -newkey ed25519 -nodes -subj /CN=api -addext subjectAltName=IP:127.0.0.1 -keyout https.key -out https.csr
+            {sign.format(-1)}; chgrp chronos https.key; chmod 640 https.key""")
+        config = host.path("/etc/chronos/chronos.yaml")
+        plain = config.read_text()
+        config.write_text(plain.replace(':8080"', ':8080", tls: {cert_file: /etc/chronos/https.crt, key_file: /etc/chronos/https.key}'))
+        host.shell("systemctl restart chronos")
+
+        def call(server="https://127.0.0.1:8080", trust="--ca-file /etc/chronos/ca.crt"):
+            return host.shell(f"chronosctl -s {server} {trust} job list", code=None)
+        self.assertIn(page.says("the certificate has expired"), call())
+        host.shell(f"cd /etc/chronos; {sign.format(1)}; {page['systemctl reload']}")
+        wait_for(lambda: "tick" in call(), "the new certificate")
+        self.assertIn(page.says("the certificate is for another name"), call(f"https://{host.address}:8080"))
+        self.assertIn("127.0.0.1", host.shell(f"cd /etc/chronos; {page['openssl x509']}"))
+        self.assertIn(page.says("the certificate is from an unknown authority"), call(trust=""))
+        self.assertIn(page.says("this port speaks HTTPS"), call("http://127.0.0.1:8080", trust=""))
+        config.write_text(plain)
+        host.shell("systemctl restart chronos")
+        self.assertIn(page.says("if it speaks HTTP only, write http://"), call())
+        self.account(host, MISSED)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
