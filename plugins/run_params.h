@@ -3,6 +3,7 @@
 #define PLUGINS_RUN_PARAMS_H
 
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -44,6 +45,18 @@ static inline const char *run_param_text(const struct chronos_run *run, const ch
     const struct chronos_param *param = run_param(run, name);
 
     return param != NULL ? param_text(param) : NULL;
+}
+
+enum { FENCING_TEXT_SIZE = 24 };
+
+/* Returns `out`, with the fencing number in decimal; "" if the attempt holds no lock. */
+static inline const char *run_fencing_text(const struct chronos_run *run, char out[FENCING_TEXT_SIZE])
+{
+    out[0] = '\0';
+    if (CHRONOS_HAS(run, struct chronos_run, fencing_number) && run->fencing_number != 0) {
+        (void)snprintf(out, FENCING_TEXT_SIZE, "%llu", (unsigned long long)run->fencing_number);
+    }
+    return out;
 }
 
 /* Copies `text`, which may be NULL. False: out of memory. */

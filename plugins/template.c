@@ -11,12 +11,15 @@
 #include <chronos/plugin_json.h>
 #include <chronos/plugin_time.h>
 
+#include "run_params.h"
+
 enum placeholder {
     JOB_ID,
     JOB_NAME,
     EXECUTION_ID,
     SCHEDULED_TIME,
     ATTEMPT,
+    FENCING_NUMBER,
     OF_EVENTS, /* from here on: of notifications */
     PLACEHOLDER_COUNT = OF_EVENTS + 14
 };
@@ -27,6 +30,7 @@ static const char *const names[PLACEHOLDER_COUNT] = {
     [EXECUTION_ID] = ".ExecutionID",
     [SCHEDULED_TIME] = ".ScheduledTime",
     [ATTEMPT] = ".Attempt",
+    [FENCING_NUMBER] = ".FencingNumber",
     [OF_EVENTS] = ".Event",
     ".EventJob",
     ".EventStatus",
@@ -51,7 +55,7 @@ static const char *const event_keys[PLACEHOLDER_COUNT - OF_EVENTS] = {
 
 struct values {
     const char *text[PLACEHOLDER_COUNT];
-    char time[64], attempt[16];
+    char time[64], attempt[16], fencing[FENCING_TEXT_SIZE];
 };
 
 /* ---- Text between braces ---- */
@@ -249,6 +253,7 @@ static void read_values(struct values *values, const struct chronos_run *run)
     values->text[EXECUTION_ID] = run->execution_id;
     values->text[SCHEDULED_TIME] = values->time;
     values->text[ATTEMPT] = values->attempt;
+    values->text[FENCING_NUMBER] = run_fencing_text(run, values->fencing);
     for (int i = OF_EVENTS; i < PLACEHOLDER_COUNT; i++) {
         const char *text = plugin_context_get(run, event_keys[i - OF_EVENTS]);
         values->text[i] = text == NULL ? "" : text;

@@ -1,6 +1,6 @@
 /* For executors: placeholders in the texts of a job. {{.JobID}} {{.JobName}} {{.ExecutionID}} {{.ScheduledTime}}
- * {{.Attempt}}, and {{.Event}} and its like for notifications, which are empty in other runs. {{'{{'}} (any quotation
- * mark) gives "{{". Every other
+ * {{.Attempt}}, {{.FencingNumber}} (empty without a lock), and {{.Event}} and its like for notifications, which are
+ * empty in other runs. {{'{{'}} (any quotation mark) gives "{{". Every other
  * {{...}} stays unchanged for the receiver. */
 #ifndef PLUGINS_TEMPLATE_H
 #define PLUGINS_TEMPLATE_H

@@ -251,6 +251,17 @@ static int64_t count_left_out(struct bytes bits)
     return count;
 }
 
+static void write_stop(struct json_writer *w, const struct backfill_row *row)
+{
+    json_key(w, "stopped");
+    json_object_begin(w);
+    json_member_string(w, "reason", reason_name(REASON_RESTORED));
+    json_member_time(w, "at", row->stopped_ms);
+    json_member_time(w, "continue_from", row->resume_ms <= row->to_ms ? row->resume_ms : 0);
+    json_member_bool(w, "dependents", !row->no_dependents);
+    json_object_end(w);
+}
+
 static void write_backfill(struct json_writer *w, const struct id *id, const struct backfill_row *row)
 {
     char text[ID_TEXT_SIZE];
@@ -265,6 +276,8 @@ static void write_backfill(struct json_writer *w, const struct id *id, const str
     json_member_int(w, "active", row->active);
     json_member_int(w, "ended", row->ended);
     json_member_int(w, "failed", row->failed);
+    if (row->stopped_ms != 0)
+        write_stop(w, row);
     json_object_end(w);
 }
 

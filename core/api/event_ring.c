@@ -31,11 +31,15 @@ static bool read_number(const char **at, const char *end, uint64_t most, uint64_
     return *at > begin;
 }
 
-bool event_position_parse(struct bytes text, struct event_position *ret)
+bool event_position_parse(struct bytes text, const char *suffix, struct event_position *ret)
 {
-    const char *at = text.data, *end = text.size > 0 ? at + text.size : at;
+    const size_t size = strlen(suffix);
+    if (text.size <= size || memcmp((const char *)text.data + text.size - size, suffix, size) != 0)
+        return false;
+    text.size -= size;
+    const char *at = text.data, *end = at + text.size;
     uint64_t index, number = EVENT_NUMBER_LAST;
-    if (text.size == 0 || !read_number(&at, end, UINT64_MAX, &index))
+    if (!read_number(&at, end, UINT64_MAX, &index))
         return false;
     if (at < end && (*at++ != '-' || !read_number(&at, end, EVENT_NUMBER_LAST, &number)))
         return false;

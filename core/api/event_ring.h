@@ -20,8 +20,8 @@ struct event_position {
 };
 enum { EVENT_NUMBER_LAST = UINT32_MAX }; /* behind all events of the entry */
 int event_position_compare(struct event_position a, struct event_position b);
-/* "812-3", or "812" for EVENT_NUMBER_LAST. */
-bool event_position_parse(struct bytes text, struct event_position *ret);
+/* "812-3", or "812" for EVENT_NUMBER_LAST, followed by `suffix`. */
+bool event_position_parse(struct bytes text, const char *suffix, struct event_position *ret);
 
 struct event {
     struct event_position position;
@@ -43,6 +43,9 @@ struct event_ring {
     struct event_position newest;
     struct event_position lost; /* events up to here are gone */
     uint64_t written;           /* texts made so far */
+    /* The end of each id. A restored cluster uses the positions of its origin again, so it has "@" and the time of the
+     * restore; any other has "". */
+    char id_suffix[24];
 };
 void event_ring_init(struct event_ring *ring, uint64_t applied_index);
 void event_ring_deinit(struct event_ring *ring);

@@ -82,7 +82,8 @@ struct bytes event_text(struct event_ring *ring, struct event *event, struct sta
     if (event->text.data != NULL)
         return event->text;
     buffer_init(&out, TEXT_MAX);
-    buffer_appendf(&out, "id: %" PRIu64 "-%" PRIu32 "\ndata: ", event->position.index, event->position.number);
+    buffer_appendf(&out, "id: %" PRIu64 "-%" PRIu32 "%s\ndata: ", event->position.index, event->position.number,
+                   ring->id_suffix);
     if (event->topic == TOPIC_JOB)
         write_job(event, &out);
     else

@@ -8,10 +8,12 @@
 #include "api/events.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "api/event_filter.h"
 #include "api/jobs.h"
+#include "state/restores.h"
 
 enum {
     TURN_MS = 5,     /* for events in one turn of the loop, which also starts jobs */
@@ -87,16 +89,22 @@ static void send_text(const struct listener *listener, struct bytes text)
         http_stream_send(api->server, listener->token, text);
 }
 
-static void write_reset(uint64_t index, struct buffer *out)
+static void write_id(const struct events *events, uint64_t index, struct buffer *out)
 {
-    buffer_appendf(out, "id: %" PRIu64 "\ndata: {\"topic\":\"reset\"}\n\n", index);
+    buffer_appendf(out, "id: %" PRIu64 "%s\n", index, events->ring.id_suffix);
+}
+
+static void write_reset(const struct events *events, uint64_t index, struct buffer *out)
+{
+    write_id(events, index, out);
+    buffer_append_string(out, "data: {\"topic\":\"reset\"}\n\n");
 }
 
 static void reset(struct listener *listener)
 {
     struct buffer *text = &listener->events->text;
     buffer_clear(text);
-    write_reset(listener->group->index, text);
+    write_reset(listener->events, listener->group->index, text);
     send_text(listener, buffer_bytes(text));
     listener->next_event = listener->group->next_event;
     listener->after = (struct event_position){0, 0};
@@ -137,11 +145,13 @@ static void append_id(struct buffer *ids, const struct event *event)
     buffer_appendf(ids, "%s\"%s\"", ids->size > 0 ? "," : "", id);
 }
 
-static void append_merged(struct buffer *out, uint64_t index, const char *topic, const struct buffer *ids)
+static void append_merged(struct events *events, uint64_t index, const char *topic, const struct buffer *ids)
 {
+    struct buffer *out = &events->text;
     if (ids->size == 0)
         return;
-    buffer_appendf(out, "id: %" PRIu64 "\ndata: {\"topic\":\"%s\",\"ids\":[", index, topic);
+    write_id(events, index, out);
+    buffer_appendf(out, "data: {\"topic\":\"%s\",\"ids\":[", topic);
     buffer_append(out, ids->data, ids->size);
     buffer_append_string(out, "]}\n\n");
 }
@@ -166,8 +176,8 @@ static uint64_t write_merged(struct events *events, const struct group *group, s
     }
     map_deinit(&seen);
     uint64_t index = index_before(events, group, range.from);
-    append_merged(out, index, "job", ids[0]);
-    append_merged(out, index, "run", ids[1]);
+    append_merged(events, index, "job", ids[0]);
+    append_merged(events, index, "run", ids[1]);
     if (ids[0]->failed != STATUS_OK || ids[1]->failed != STATUS_OK)
         out->failed = STATUS_NO_MEMORY;
     return range.from;
@@ -273,7 +283,7 @@ static void serve(struct events *events, struct group *group, struct state_view 
             range.from = write_piece(events, group, range, view);
         if (is_lost || events->text.failed != STATUS_OK) {
             buffer_clear(&events->text);
-            write_reset(group->index, &events->text);
+            write_reset(events, group->index, &events->text);
             range.from = range.to;
         }
         send_to_group(events, group, begin, begin == from && !was_unfinished);
@@ -333,10 +343,10 @@ static void beat(struct events *events, struct group *group)
         buffer_clear(text);
         buffer_append_string(text, ":\n");
         if (!at->is_behind && !group->is_unfinished) /* otherwise it may have a later id */
-            buffer_appendf(text, "id: %" PRIu64 "\n", group->index);
+            write_id(events, group->index, text);
         buffer_append_string(text, "\n");
         send_text(at, buffer_bytes(text));
-        /* A position that no node reaches: it is of a cluster that was restored from an older backup. */
+        /* A position that no node reaches: it is of another cluster, whose ids have the same suffix. */
         if (at->is_behind && at->after.index > group->index && ++at->beats_ahead > 1)
             reset(at);
     }
@@ -428,8 +438,25 @@ void events_changes(struct events *events, const struct state_changes *changes)
     arm(events);
 }
 
+/* Only a new state brings another restore. */
+static void read_id_suffix(struct events *events)
+{
+    struct restores restores = {.count = 0};
+    struct state_view view;
+    struct error ignored; /* the scheduler reads the same row, and reports it */
+    char *suffix = events->ring.id_suffix;
+    if (!view_begin(events, &view))
+        return;
+    suffix[0] = '\0';
+    if (state_get_restores(&view, &restores, &ignored) == STATUS_OK && restores.count > 0)
+        (void)snprintf(suffix, sizeof events->ring.id_suffix, "@%" PRId64,
+                       restores.items[restores.count - 1].restored_ms);
+    state_view_end(&view);
+}
+
 void events_reloaded(struct events *events)
 {
+    read_id_suffix(events);
     event_ring_forget(&events->ring, events->api->applied_index);
     for (struct group *group = events->groups; group != NULL; group = group->next) {
         group->next_event = events->ring.next;
@@ -527,12 +554,12 @@ static void greet(struct listener *listener, struct bytes last_id)
     struct events *events = listener->events;
     struct group *group = listener->group;
     struct buffer *text = &events->text;
-    bool is_known = last_id.size == 0 || (event_position_parse(last_id, &listener->after) &&
+    bool is_known = last_id.size == 0 || (event_position_parse(last_id, events->ring.id_suffix, &listener->after) &&
                                           event_ring_find(&events->ring, listener->after, &listener->next_event));
     buffer_clear(text);
     buffer_append_string(text, "retry: 1000\n");
     if (last_id.size == 0)
-        buffer_appendf(text, "id: %" PRIu64 "\n", group->index);
+        write_id(events, group->index, text);
     buffer_append_string(text, "\n");
     send_text(listener, buffer_bytes(text));
     follow_cluster(events);
@@ -614,6 +641,7 @@ struct events *events_new(struct api *api, uint64_t applied_index)
         return NULL;
     events->api = api;
     event_ring_init(&events->ring, applied_index);
+    read_id_suffix(events);
     buffer_init(&events->text, TEXT_MAX);
     buffer_init(&events->cluster, TEXT_MAX);
     buffer_init(&events->merged[0], TEXT_MAX);

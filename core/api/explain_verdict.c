@@ -7,6 +7,7 @@
 #include "api/quarantine.h"
 #include "base/clock.h"
 #include "base/codec.h"
+#include "state/restores.h"
 
 enum { SERIAL_SIZE = 8, RANGE_KEY_SIZE = 16, WHEN_SIZE = 32, PAUSE_REASON_SIZE = 1024 + 1 };
 
@@ -62,12 +63,39 @@ static void judge_reason(struct verdict *verdict, enum explain_result result, en
         verdict_say(verdict, "%s", reason_sentence(reason));
 }
 
+/* `restore` NULL: it is too long ago. */
+static void say_restore(const struct explain_context *e, const struct past_restore *restore, struct verdict *verdict)
+{
+    char taken[WHEN_SIZE], restored[WHEN_SIZE];
+    if (restore != NULL)
+        verdict_say(verdict, "The snapshot was taken at %s and restored at %s.", when(e, restore->snapshot_ms, taken),
+                    when(e, restore->restored_ms, restored));
+    verdict_say(verdict, "Check whether the old cluster ran the job before you run it again.");
+}
+
 /* --- runs --- */
 
 static const char *text_of(const cJSON *object, const char *key)
 {
     const cJSON *value = cJSON_GetObjectItemCaseSensitive(object, key);
     return cJSON_IsString(value) ? value->valuestring : NULL;
+}
+
+static int64_t time_of(const cJSON *object, const char *key, int64_t fallback_ms)
+{
+    const char *text = text_of(object, key);
+    struct error ignored;
+    int64_t ms;
+    return text != NULL && time_parse(text, strlen(text), &ms, &ignored) == STATUS_OK ? ms : fallback_ms;
+}
+
+static enum status say_restore_of_run(const struct explain_context *e, const cJSON *execution, struct verdict *verdict)
+{
+    struct restores restores;
+    enum status status = state_get_restores(e->timetable.view, &restores, e->err);
+    if (status == STATUS_OK)
+        say_restore(e, restores_find_before(&restores, time_of(execution, "completed_at", 0)), verdict);
+    return status;
 }
 
 /* "It ran on chronos-1 and failed: the process exited with code 3" */
@@ -121,8 +149,10 @@ enum status explain_run(struct explain_context *e, const struct found_run *run, 
         if (reason != REASON_NONE)
             judge_reason(verdict, EXPLAIN_RAN, reason);
     }
+    if (reason == REASON_RESTORED)
+        status = say_restore_of_run(e, execution, verdict);
     cJSON_Delete(execution);
-    return STATUS_OK;
+    return status;
 }
 
 /* --- slots without a run --- */
@@ -189,14 +219,6 @@ static bool covers(const cJSON *pause, const struct pause_search *search)
     return is_named;
 }
 
-static int64_t time_of(const cJSON *object, const char *key, int64_t fallback_ms)
-{
-    const char *text = text_of(object, key);
-    struct error ignored;
-    int64_t ms;
-    return text != NULL && time_parse(text, strlen(text), &ms, &ignored) == STATUS_OK ? ms : fallback_ms;
-}
-
 static bool look_at_pause(void *arg, struct bytes key, struct bytes bytes)
 {
     struct pause_search *search = arg;
@@ -250,11 +272,23 @@ static enum status say_filter(struct explain_context *e, struct era *era, int64_
     return STATUS_OK;
 }
 
+static enum status say_restore_of_slot(const struct explain_context *e, int64_t slot_ms,
+                                       const struct dropped_range *range, struct verdict *verdict)
+{
+    struct restores restores;
+    enum status status = state_get_restores(e->timetable.view, &restores, e->err);
+    if (status == STATUS_OK)
+        say_restore(e, restores_find_dropping(&restores, slot_ms, range->decided_ms), verdict);
+    return status;
+}
+
 static enum status judge_dropped(struct explain_context *e, struct era *era, int64_t slot_ms,
                                  const struct dropped_range *range, struct verdict *verdict)
 {
     enum reason ignored;
     judge_reason(verdict, EXPLAIN_DROPPED, range->reason);
+    if (range->reason == REASON_RESTORED)
+        return say_restore_of_slot(e, slot_ms, range, verdict);
     bool is_filtered = range->reason == REASON_PAUSED || range->reason == REASON_CALENDAR;
     return is_filtered ? say_filter(e, era, slot_ms, &ignored, verdict) : STATUS_OK;
 }

@@ -949,6 +949,12 @@ types:
     active?: integer
     ended?: integer
     failed?: integer - runs that ended without success
+    stopped?: BackfillStop - it starts no more runs
+  BackfillStop:
+    reason: Reason
+    at: time
+    continue_from: time or null - `from` for a backfill of the rest, of which the old cluster may have run a part; null if no time is left
+    dependents: boolean - as in the request
   BackfillPage:
     backfills: list of Backfill
     next_cursor: text or null
@@ -983,6 +989,7 @@ types:
     round?: ExecutionId - the id of the run that began its round; runs that ended below feature level 3 have none
     waits_for?: LockWait - while the run waits for a lock
     parents?: list of ExecutionId - runs that started this one
+    fencing_number?: integer - of the newest attempt, if it got locks; greater than that of each earlier holder
     typical_ms?: integer or null - with overview=true; usual duration of the job
     context?: any - events of a notification
   Attempt:
@@ -1427,7 +1434,7 @@ examples:
     node_id: chronos-1, started_at: "2026-12-24T08:00:00.009Z", completed_at: "2026-12-24T08:00:00.012Z", outcome: success, exit_code: 0,
     error: null}], exit_code: 0, output: "hi\n", output_truncated: false, output_bytes: 3, error: null}
   Change: {field: /timeout, from: 5m, to: 10m}
-  Executor: {name: shell, summary: Runs commands, shorthand: command, plugin: executor_shell, version: 0.2.0, abi: "1.0",
+  Executor: {name: shell, summary: Runs commands, shorthand: command, plugin: executor_shell, version: 0.3.0, abi: "1.1",
     isolation: in_process, health: ok, error: null}
   ExecutorTest: {config: {command: echo hi}}
   ExecutorTestResult: {status: success, reason: null, node_id: chronos-1, started_at: "2026-12-24T08:00:00.009Z", duration_ms: 3, exit_code: 0,

@@ -139,9 +139,27 @@ static int get_backfills(struct invocation *invocation, const char *reference, c
     return code;
 }
 
+static void advise_stopped(struct invocation *invocation, const cJSON *row)
+{
+    const cJSON *stopped = cJSON_GetObjectItemCaseSensitive(row, "stopped");
+    const char *id = member_string(row, "id"), *to = member_string(row, "to");
+    const char *from = member_string(stopped, "continue_from"), *job = invocation->arguments.operands[0];
+    if (stopped == NULL || id == NULL || to == NULL)
+        return;
+    if (from == NULL) {
+        complain(NULL, "a restore ended %s after its last run, before the jobs that depend on it had ended", id);
+        return;
+    }
+    complain(NULL, "a restore ended %s at the time %s; the old cluster may have run later times", id, from);
+    complain(NULL, "check that, then continue: chronosctl job backfill %s --from %s --to %s --parallel %" PRId64 "%s",
+             job, from, to, member_int(row, "parallel", 1),
+             member_true(stopped, "dependents") ? "" : " --no-dependents");
+}
+
 static int show_backfills(struct invocation *invocation, const char *reference)
 {
-    static const char *const headers[] = {"ID", "FROM", "TO", "RUNS", "ENDED", "FAILED", "ACTIVE", "BEGAN", NULL};
+    static const char *const headers[] = {"ID",     "FROM",   "TO",    "RUNS",  "ENDED",
+                                          "FAILED", "ACTIVE", "BEGAN", "STATE", NULL};
     static const char *const counts[] = {"total", "ended", "failed", "active"};
     struct table table;
     cJSON *answer;
@@ -168,9 +186,15 @@ static int show_backfills(struct invocation *invocation, const char *reference)
         for (int i = 0; i < 4; i++)
             table_cellf(&table, CELL_PLAIN, "%" PRId64, member_int(row, counts[i], 0));
         time_cell(invocation, &table, row, "created_at");
+        table_cell(&table, CELL_PLAIN, cJSON_HasObjectItem(row, "stopped") ? "ended by a restore" : "running");
     }
+    code = invocation_table(invocation, &table);
+    if (code == EXIT_CODE_OK)
+        code = invocation_print(invocation);
+    cJSON_ArrayForEach(row, rows)
+        advise_stopped(invocation, row);
     cJSON_Delete(answer);
-    return invocation_table(invocation, &table);
+    return code;
 }
 
 static int end_one(struct invocation *invocation, const char *reference, const char *id)

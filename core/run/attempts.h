@@ -37,6 +37,7 @@ struct attempt {
     enum run_trigger trigger;
     bool pinned; /* placement `all`: one of the runs that the slot has on each node */
     int64_t scheduled_ms;
+    uint64_t fencing_number; /* 0: it holds no lock */
     char job_name[JOB_NAME_TEXT_SIZE];
     char *overrides; /* JSON text; NULL: none */
     size_t overrides_size;

@@ -187,5 +187,6 @@ void run_environment_fill(struct run_environment *ret, const struct attempt *att
         .output_limit = output_limit,
         .context = message->items,
         .n_context = message->count,
+        .fencing_number = attempt->fencing_number,
     };
 }

@@ -74,7 +74,7 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
 static int64_t owed_troubles(const struct scheduler *s, const struct rules *notifier, const struct watched *watched,
                              const struct job *job, const struct alert *alert)
 {
-    const int64_t reported = watched->troubles & notifier_events(&notifier->given);
+    const int64_t reported = watched->troubles & ~watched->untold & notifier_events(&notifier->given);
     if (reported == 0 || (alert == NULL && !job->enabled && !job->disabled_itself))
         return 0;
     int64_t owed = reported & ~(alert != NULL ? alert->delivered.troubles : 0);

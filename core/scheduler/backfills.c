@@ -87,7 +87,7 @@ static int64_t room_for(struct scheduler *s, const struct job *job, const struct
 {
     const struct backfill_row *row = &backfill->row;
     int64_t ignored, parallel, most;
-    if (backfill->in_flight || job == NULL || job->schedule == NULL || job->in_flight ||
+    if (backfill->in_flight || row->stopped_ms != 0 || job == NULL || job->schedule == NULL || job->in_flight ||
         job_is_paused(s, job->serial, now_ms, &ignored))
         return 0;
     if (job->concurrency != CONCURRENCY_ALLOW)

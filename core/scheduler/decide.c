@@ -2,7 +2,7 @@
  *
  * A slot is missed if it is older than the misfire threshold; otherwise it runs, even if late. Missed slots before
  * the catch-up window are dropped. Of the others the policy keeps the newest few, and the rest is dropped as a
- * range. */
+ * range. Slots up to a restore are dropped whatever the policy says. */
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -93,7 +93,7 @@ static bool walk_begin(const struct scheduler *s, struct walk *walk, struct job 
     walk->at_ms = job_decided_ms(s, job, now_ms);
     walk->now_ms = now_ms;
     walk->kept_count = walk->kept_first = 0;
-    walk->expired = walk->dropped = (struct decided_range){.count = 0};
+    walk->expired = walk->dropped = walk->restored = (struct decided_range){.count = 0};
     walk->reach_ms = walk->counted_ms = walk->landed_ms = 0;
     walk->refused_count = walk->part_count = 0;
     walk->refused_ms = walk->allowed_ms = INT64_MIN;
@@ -217,10 +217,40 @@ static bool walk_refused(struct scheduler *s, struct walk *walk, int64_t slot_ms
     return true;
 }
 
+/* All jobs have a gap after a restore, and the slots that are due wait for these walks. So the jobs share a budget. */
+static uint64_t restored_count_max(const struct scheduler *s)
+{
+    enum { COUNT_OF_ALL = 10 * 1000 * 1000, COUNT_MIN = 10 };
+    uint64_t share = COUNT_OF_ALL / (s->jobs.count + UINT64_C(1)) + COUNT_MIN;
+    return share < GAP_COUNT_MAX ? share : GAP_COUNT_MAX;
+}
+
+/* Drops the slots up to the restore: the old cluster may have run them. False: the budget is used up. */
+static bool walk_restored(struct scheduler *s, struct walk *walk, uint32_t *budget)
+{
+    int64_t slot_ms, end_ms = s->restored_ms < walk->now_ms ? s->restored_ms : walk->now_ms;
+    while (walk->at_ms < end_ms && job_next_slot(walk->job, walk->at_ms, &slot_ms) && slot_ms <= end_ms) {
+        if (*budget == 0)
+            return false;
+        (*budget)--;
+        walk->at_ms = slot_ms;
+        if (walk_refused(s, walk, slot_ms, end_ms + 1))
+            continue;
+        drop(walk, &walk->restored, slot_ms, REASON_RESTORED);
+        if (walk->restored.count > restored_count_max(s)) {
+            walk->restored.at_least = true;
+            walk->restored.last_ms = walk->at_ms = end_ms;
+        }
+    }
+    return true;
+}
+
 /* Continues up to the first slot that is not missed. False: the budget is used up. */
 static bool walk_on(struct scheduler *s, struct walk *walk, uint32_t *budget)
 {
     int64_t slot_ms, limit_ms = walk->now_ms - s->config.misfire_threshold_ms;
+    if (!walk_restored(s, walk, budget))
+        return false;
     do {
         while (job_next_slot(walk->job, walk->at_ms, &slot_ms) && slot_ms < limit_ms) {
             if (*budget == 0)
@@ -355,6 +385,8 @@ static void decide(struct scheduler *s, struct walk *walk, struct decision *ret)
         add_on_time(s, walk, ret, on_time, homes);
     for (uint32_t i = 0; i < walk->part_count; i++)
         s->ranges[ret->range_count++] = walk->parts[i];
+    if (walk->restored.count > 0)
+        s->ranges[ret->range_count++] = walk->restored;
     if (walk->expired.count > 0)
         s->ranges[ret->range_count++] = walk->expired;
     if (walk->dropped.count > 0)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "scheduler/scheduler_internal.h"
+#include "state/restores.h"
 
 /* --- the index --- */
 
@@ -362,6 +363,7 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
         break;
     case CHANGE_CLOCK:
         s->clock_behind_ms = change->clock_behind_ms;
+        s->restored_ms = change->scheduled_ms;
         break;
     case CHANGE_NODE:
         must_be(node_row_decode(change->row, &node, &err));
@@ -547,6 +549,16 @@ static bool load_alert(void *arg, struct bytes key, struct bytes row)
     return load_keyed(arg, key, row, alert_changed);
 }
 
+static enum status load_times(struct scheduler *s, struct state_view *view, struct error *err)
+{
+    struct restores restores;
+    enum status status = state_get_restores(view, &restores, err);
+    if (status != STATUS_OK)
+        return status;
+    s->restored_ms = restores_dropped_ms(&restores);
+    return state_get_clock_behind(view, &s->clock_behind_ms, err);
+}
+
 enum status scheduler_load(struct scheduler *s, struct state_view *view, struct error *err)
 {
     static const struct {
@@ -567,7 +579,7 @@ enum status scheduler_load(struct scheduler *s, struct state_view *view, struct 
             return error_wrap(err, "load the schedule of all jobs");
     }
     s->executions = state_count_executions(view);
-    return state_get_clock_behind(view, &s->clock_behind_ms, err);
+    return load_times(s, view, err);
 }
 
 /* --- creation --- */

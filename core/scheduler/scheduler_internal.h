@@ -199,7 +199,8 @@ struct walk {
     uint32_t refused_count;
     int64_t refused_ms, allowed_ms;        /* the newest of them, and the newest other one, that was seen */
     struct decided_range expired, dropped; /* expired: before the catch-up window; dropped: by the policy */
-    /* Earlier parts of both, where refused slots lie between. */
+    struct decided_range restored;         /* dropped by a restore */
+    /* Earlier parts of these, where refused slots lie between. */
     struct decided_range parts[REFUSED_RANGES_MAX];
     uint32_t part_count;
     /* After `dropped` has counted GAP_COUNT_MAX slots, the walk leaps: where counting ended, how far before the
@@ -243,7 +244,7 @@ struct scheduler {
     struct walk walk;
     struct decided_slot *slots; /* of the current decision */
     uint32_t slot_capacity;
-    struct decided_range ranges[2 + 2 * REFUSED_RANGES_MAX];
+    struct decided_range ranges[3 + 2 * REFUSED_RANGES_MAX];
     struct placement_node due_nodes[COMMAND_NODES_MAX]; /* of the decision for an edit */
     struct flight flights[FLIGHTS_MAX];
     uint32_t flight_count; /* number in use */
@@ -254,6 +255,7 @@ struct scheduler {
     /* clock.c. */
     struct scheduler_clock now;
     int64_t clock_behind_ms;    /* see state_get_clock_behind */
+    int64_t restored_ms;        /* see restores_dropped_ms */
     struct map passes;          /* by serial */
     struct scheduler_step step; /* the clock change that marks are following */
     uint32_t rewinds;           /* number of commands in flight */
@@ -393,6 +395,7 @@ bool notifier_has_events(struct scheduler *s, const struct rules *notifier,
 struct watched {
     uint64_t serial;  /* the job may be deleted */
     int64_t troubles; /* as in health_row */
+    int64_t untold;   /* see health_untold */
     uint64_t hold;    /* hold_hash of the reason in that row */
     struct alert *alerts;
     struct pending_event *first, *last; /* messages, in the order of their keys */

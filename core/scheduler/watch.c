@@ -75,6 +75,7 @@ enum status health_changed(struct scheduler *s, uint64_t serial, struct bytes ro
     if (watched == NULL)
         return status != STATUS_OK ? status : STATUS_NO_MEMORY;
     watched->troubles = health.troubles;
+    watched->untold = health_untold(&health);
     watched->hold = hold_hash(health.held.why);
     watched_changed(s, watched);
     return STATUS_OK;

@@ -21,6 +21,7 @@
 #include "base/logging.h"
 #include "snapshot/loading.h"
 #include "snapshot/rebuild.h"
+#include "state/level.h"
 #include "state/snapshot.h"
 
 /* --- existing data --- */
@@ -183,6 +184,10 @@ static enum status forget_the_past(const struct restore_config *config, struct s
     struct state_changes changes;
     struct buffer command;
     int64_t now_ms = config->store.clock->wall_ms(config->store.clock->arg), stamp_ms = state_last_stamp(state);
+    if (feature_level_known() >= LEVEL_ROUNDS) {
+        restore.snapshot_ms = info->created_ms;
+        restore.restored_ms = now_ms;
+    }
     memcpy(restore.digest, summary->digest, sizeof restore.digest);
     state_changes_init(&changes);
     buffer_init(&command, ENTRY_SIZE_MAX);

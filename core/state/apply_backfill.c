@@ -29,10 +29,10 @@ static enum status drop(struct apply *a, const struct backfill_key *key)
     return status ? status : apply_delete(a, STATE_BACKFILLS, KEY_BYTES(*key));
 }
 
-/* The last run has ended, and no slot is left. */
+/* The last run has ended, and no slot is left. One that a restore has stopped stays until somebody has seen to it. */
 static bool is_done(const struct backfill_row *backfill)
 {
-    return backfill->active == 0 && backfill->position >= backfill->total;
+    return backfill->active == 0 && backfill->position >= backfill->total && backfill->stopped_ms == 0;
 }
 
 /* How many of the `left` slots that follow have this time: the runs on the other nodes. */
@@ -87,7 +87,7 @@ static enum status go_on(struct apply *a, const struct backfill *command, struct
         return apply_refuse(a, STATUS_NOT_FOUND);
     if (status)
         return status;
-    if (backfill.cursor_ms != command->from_cursor_ms)
+    if (backfill.cursor_ms != command->from_cursor_ms || backfill.stopped_ms != 0)
         return apply_refuse(a, STATUS_STALE);
     struct buffer left_out; /* `backfill` borrows from a buffer that runs use, too */
     buffer_init(&left_out, BACKFILL_SLOTS_MAX);
@@ -120,6 +120,39 @@ static enum status has_room(struct apply *a, bool *ret)
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* Moves the key to the next backfill of its job. NOT_FOUND: there is none. */
+static enum status find_next(struct apply *a, struct backfill_key *at)
+{
+    struct store_cursor cursor;
+    struct bytes key, row;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_BACKFILLS], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table backfills");
+    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, KEY_BYTES(*at), &key, &row, a->err);
+    if (!status && key.size == sizeof at->bytes && memcmp(key.data, at->bytes, key.size) == 0)
+        status = store_cursor_move(&cursor, CHRONOS_CURSOR_NEXT, KEY_BYTES(*at), &key, &row, a->err);
+    if (!status && (key.size != sizeof at->bytes || memcmp(key.data, at->bytes, SERIAL_KEY_SIZE) != 0))
+        status = STATUS_NOT_FOUND;
+    if (!status)
+        memcpy(at->bytes, key.data, sizeof at->bytes);
+    store_cursor_close(&cursor);
+    return status;
+}
+
+/* A new backfill takes the place of the stopped ones whose remaining times it covers. */
+static enum status drop_continued(struct apply *a, uint64_t serial, const struct backfill_row *by)
+{
+    struct backfill_key key = backfill_key(serial, &(struct id){{0}});
+    struct backfill_row old;
+    enum status status = STATUS_OK;
+    while (!status && !(status = find_next(a, &key))) {
+        status = load(a, &key, &old);
+        if (!status && old.stopped_ms != 0 && by->from_ms <= old.resume_ms && by->to_ms >= old.to_ms)
+            status = drop(a, &key);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 static enum status begin(struct apply *a, const struct backfill *command, uint64_t serial,
                          const struct backfill_key *key)
 {
@@ -128,6 +161,8 @@ static enum status begin(struct apply *a, const struct backfill *command, uint64
     enum status status = need_marks(a, serial, &marks);
     if (!status && (marks.flags & MARKS_IS_QUARANTINED) != 0)
         return apply_refuse(a, STATUS_CONFLICT);
+    if (!status)
+        status = drop_continued(a, serial, &command->row); /* if it drops one, there is room */
     if (!status)
         status = has_room(a, &fits);
     if (status || !fits)
@@ -184,6 +219,8 @@ enum status end_backfill_run(struct apply *a, const struct open_run *run, const 
     backfill.active -= backfill.active > 0;
     backfill.ended++;
     backfill.failed += end->status != RUN_SUCCESS;
+    if (backfill.stopped_ms != 0 && run->scheduled_ms < backfill.resume_ms)
+        backfill.resume_ms = run->scheduled_ms;
     return is_done(&backfill) ? drop(a, &key) : save(a, &key, &backfill);
 }
 
@@ -200,23 +237,27 @@ enum status hold_backfill(struct apply *a, uint64_t serial, const struct id *id,
 
 enum status forget_backfills(struct apply *a, uint64_t serial)
 {
-    struct serial_key at = serial_key(serial);
+    struct backfill_key key = backfill_key(serial, &(struct id){{0}});
     enum status status = STATUS_OK;
-    while (!status) {
-        struct store_cursor cursor;
-        struct backfill_key found;
-        struct bytes key, row;
-        status = store_cursor_open(&a->txn, a->state->tables[STATE_BACKFILLS], &cursor, a->err);
-        if (status)
-            return error_wrap(a->err, "table backfills");
-        status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, KEY_BYTES(at), &key, &row, a->err);
-        if (!status && (key.size != sizeof found.bytes || memcmp(key.data, at.bytes, sizeof at.bytes) != 0))
-            status = STATUS_NOT_FOUND;
-        if (!status)
-            memcpy(found.bytes, key.data, sizeof found.bytes);
-        store_cursor_close(&cursor);
-        if (!status)
-            status = drop(a, &found);
-    }
+    while (!status && !(status = find_next(a, &key)))
+        status = drop(a, &key);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status stop(struct apply *a, struct bytes bytes)
+{
+    struct backfill_key key = {{0}};
+    struct backfill_row backfill;
+    memcpy(key.bytes, bytes.data, bytes.size < sizeof key.bytes ? bytes.size : sizeof key.bytes);
+    enum status status = load(a, &key, &backfill);
+    if (status || backfill.stopped_ms != 0)
+        return status;
+    backfill.stopped_ms = a->wall_ms;
+    backfill.resume_ms = backfill.cursor_ms + 1;
+    return save(a, &key, &backfill);
+}
+
+enum status stop_backfills(struct apply *a)
+{
+    return apply_each_key(a, STATE_BACKFILLS, stop);
 }

@@ -131,7 +131,8 @@ enum status note_missed(struct apply *a, const struct job_spec *spec, const stru
 {
     bool is_as_asked = range->reason == REASON_PAUSED || range->reason == REASON_CALENDAR ||
                        range->reason == REASON_MAX_RUNS || range->reason == REASON_IGNORED;
-    if (!a->is_tagged || a->state->work.notifier_count == 0 || is_as_asked)
+    bool is_untold = is_as_asked || range->reason == REASON_RESTORED; /* see health_untold */
+    if (!a->is_tagged || a->state->work.notifier_count == 0 || is_untold)
         return STATUS_OK;
     struct event_row event = {.kind = EVENT_MISSED,
                               .serial = (int64_t)spec->serial,

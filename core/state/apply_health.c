@@ -190,6 +190,8 @@ static enum status count_failure(struct apply *a, uint64_t serial, struct job_ma
     status = save_health(a, serial, &health);
     if (!status)
         status = report(a, serial, result, EVENT_FAILED, marks->failures);
+    if (result->end.reason == REASON_RESTORED)
+        return status; /* it may have succeeded, so it does not count towards disable_on_failure */
     return status ? status
                   : count_result(a, serial, marks, (enum run_status)result->end.status, result->scheduled_ms,
                                  &result->execution);

@@ -215,6 +215,12 @@ uint16_t marks_flags_of(const struct job_rules *rules, uint16_t old);
 must_use enum status take_locks(struct apply *a, const struct job_spec *spec, struct open_run *run, bool *ret);
 must_use enum status free_locks(struct apply *a, struct open_run *run); /* if it holds any */
 
+/* --- apply_fencing.c: level 3 --- */
+
+must_use enum status next_fencing_number(struct apply *a, int64_t *ret);
+/* For a restore: skips the numbers that the old cluster can have used in this time. */
+must_use enum status skip_fencing_numbers(struct apply *a, int64_t elapsed_ms);
+
 /* --- apply_links.c --- */
 
 /* The first link of this kind from `from` whose other end is after `after`. NOT_FOUND: there is none. */
@@ -325,6 +331,8 @@ must_use enum status end_backfill_run(struct apply *a, const struct open_run *ru
 /* A round keeps the place of its first run until its last step has ended. */
 must_use enum status hold_backfill(struct apply *a, uint64_t serial, const struct id *id, bool holds);
 must_use enum status forget_backfills(struct apply *a, uint64_t serial);
+/* For a restore, before it ends the runs: all backfills stay listed, and start no more runs. */
+must_use enum status stop_backfills(struct apply *a);
 
 /* --- one function for each command --- */
 
@@ -362,6 +370,12 @@ must_use enum status note_removed(struct apply *a, const char *name, bool is_rem
 must_use enum status apply_rewind(struct apply *a);
 must_use enum status apply_restore(struct apply *a);
 must_use enum status apply_feature_level(struct apply *a);
+must_use enum status raise_feature_level(struct apply *a, uint32_t level); /* above the one in force */
+
+/* --- apply_restore.c --- */
+
+/* The wall clock was set back: no restore drops times that are still to come. *ret_ms: restores_dropped_ms. */
+must_use enum status rewind_restores(struct apply *a, int64_t *ret_ms);
 
 /* The command's body does not fit its type. No version can have written it, so the log is damaged. */
 enum status apply_malformed(struct apply *a);

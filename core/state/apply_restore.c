@@ -1,6 +1,7 @@
 /* RESTORE: ends everything that was running in the old cluster, so that the new one does not continue it. */
 #include <string.h>
 
+#include "state/level.h"
 #include "state/rounds_internal.h"
 
 static enum status end_run(struct apply *a, struct bytes key)
@@ -67,11 +68,77 @@ static enum status forget_open_work(struct apply *a)
 {
     const struct bytes all = {NULL, 0};
     enum status status = apply_delete_range(a, STATE_HOLDERS, all, all);
-    if (!status)
+    if (!status && !a->is_level_3)
         status = apply_delete_range(a, STATE_BACKFILLS, all, all);
     if (!status)
         status = apply_each_key(a, STATE_EVENTS, forget_event);
     return status ? status : rounds_restore(a);
+}
+
+/* --- due times --- */
+
+static struct bytes restores_key(void)
+{
+    return (struct bytes){meta_restores, strlen(meta_restores)};
+}
+
+static enum status load_restores(struct apply *a, struct restores *ret)
+{
+    struct bytes row = {NULL, 0};
+    enum status status = apply_get(a, STATE_META, restores_key(), &row);
+    return status && status != STATUS_NOT_FOUND ? status : restores_decode(row, ret, a->err);
+}
+
+static enum status save_restores(struct apply *a, const struct restores *restores)
+{
+    uint8_t row[RESTORES_SIZE];
+    restores_encode(restores, row);
+    return apply_put(a, STATE_META, restores_key(), (struct bytes){row, sizeof row});
+}
+
+enum status rewind_restores(struct apply *a, int64_t *ret_ms)
+{
+    struct restores restores;
+    enum status status = load_restores(a, &restores);
+    *ret_ms = status ? 0 : restores_dropped_ms(&restores);
+    if (status || *ret_ms <= a->wall_ms)
+        return status;
+    for (uint32_t i = 0; i < restores.count; i++)
+        if (restores.items[i].dropped_ms > a->wall_ms)
+            restores.items[i].dropped_ms = a->wall_ms;
+    *ret_ms = a->wall_ms;
+    return save_restores(a, &restores);
+}
+
+/* The marks stay. The leader knows the schedules, and drops the times in entries of the usual size. */
+static enum status note_restore(struct apply *a, const struct restore *restore)
+{
+    struct restores restores;
+    enum status status = load_restores(a, &restores);
+    if (status)
+        return status;
+    restores_add(&restores, (struct past_restore){.snapshot_ms = restore->snapshot_ms,
+                                                  .restored_ms = restore->restored_ms,
+                                                  .dropped_ms = restore->keep_marks ? 0 : restore->restored_ms});
+    status = save_restores(a, &restores);
+    return status ? status : skip_fencing_numbers(a, restore->restored_ms - restore->snapshot_ms);
+}
+
+/* Up to feature level 2. */
+static enum status move_marks(struct apply *a)
+{
+    enum status status = apply_each_key(a, STATE_MARKS, set_mark);
+    return status ? status : forget_clock(a);
+}
+
+/* --- the command --- */
+
+static enum status enter_level_3(struct apply *a, const struct restore *restore)
+{
+    enum status status = a->is_level_3 ? STATUS_OK : raise_feature_level(a, LEVEL_ROUNDS);
+    a->is_level_3 = a->is_tagged = true;
+    a->wall_ms = restore->restored_ms;
+    return status ? status : note_restore(a, restore);
 }
 
 enum status apply_restore(struct apply *a)
@@ -79,11 +146,14 @@ enum status apply_restore(struct apply *a)
     struct restore restore = take_restore(&a->body);
     if (!reader_done(&a->body))
         return apply_malformed(a);
-    enum status status = apply_each_key(a, STATE_OPEN, end_run);
-    if (!status && !restore.keep_marks)
-        status = apply_each_key(a, STATE_MARKS, set_mark);
-    if (!status && !restore.keep_marks)
-        status = forget_clock(a);
+    const bool has_times = restore.restored_ms != 0;
+    enum status status = has_times ? enter_level_3(a, &restore) : STATUS_OK;
+    if (!status && a->is_level_3)
+        status = stop_backfills(a);
+    if (!status)
+        status = apply_each_key(a, STATE_OPEN, end_run);
+    if (!status && !has_times && !restore.keep_marks)
+        status = move_marks(a);
     if (!status)
         status = apply_each_key(a, STATE_NODES, forget_node);
     if (!status)

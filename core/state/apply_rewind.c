@@ -12,9 +12,14 @@ enum { CLOCK_GRAIN_MS = 1000 };
 static enum status put_clock_behind(struct apply *a, int64_t behind_ms)
 {
     uint8_t row[META_CLOCK_BEHIND_SIZE];
+    int64_t dropped_ms;
+    enum status status = rewind_restores(a, &dropped_ms);
+    if (status)
+        return status;
     struct state_change *change = state_changes_add(a->changes, CHANGE_CLOCK, 0);
     if (!change)
         return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
+    change->scheduled_ms = dropped_ms;
     change->clock_behind_ms = a->state->work.clock_behind_ms = behind_ms;
     store_le64(row, (uint64_t)behind_ms);
     return apply_put(a, STATE_META, (struct bytes){meta_clock_behind, strlen(meta_clock_behind)},

@@ -309,7 +309,8 @@ static enum status assign_one(struct apply *a, const struct assignment *item, co
     if (status && status != STATUS_NOT_FOUND)
         return status;
     status = STATUS_OK;
-    struct job_spec spec; /* the run borrows from it what it locks */
+    struct job_spec spec;          /* the run borrows from it what it locks */
+    run.extras.fencing_number = 0; /* an edit may have taken the locks away */
     if (fits && a->is_tagged && (marks.flags & MARKS_HAS_RULES) != 0) {
         status = marks.deleted ? STATUS_OK : peek_spec(a, run.serial, &spec);
         if (!status && !marks.deleted)

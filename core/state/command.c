@@ -641,6 +641,10 @@ void restore_encode(const struct restore *command, struct buffer *out)
     put_id(out, &command->cluster);
     buffer_append(out, command->digest, sizeof command->digest);
     put_u8(out, command->keep_marks);
+    if (command->restored_ms == 0)
+        return;
+    put_i64(out, command->snapshot_ms);
+    put_i64(out, command->restored_ms);
 }
 
 void feature_level_encode(uint32_t level, struct buffer *out)

@@ -322,13 +322,16 @@ void sweep_add_audit(struct buffer *command, int64_t before_ms); /* level 2 */
  * success and failure. */
 void sweep_add_kept(struct buffer *command, uint32_t count);
 
-/* RESTORE: the first command on a state that was loaded to found a new cluster. Afterwards no slot up to now is due
- * (unless keep_marks), no run is open, and no node has a session. It publishes no changes. */
+/* RESTORE: the first command on a state that was loaded to found a new cluster. Afterwards no slot up to now gets a
+ * run (unless keep_marks), no run is open, and no node has a session. It publishes no changes. */
 enum { RESTORE_DIGEST_SIZE = 32 };
 struct restore {
     struct id cluster;                   /* the snapshot's cluster */
     uint8_t digest[RESTORE_DIGEST_SIZE]; /* of the snapshot file, so that it is not restored twice */
     bool keep_marks;
+    /* Wall-clock times. With them the command first raises the state to feature level 3, which the only member of a
+     * new cluster may do. restored_ms 0: without them. */
+    int64_t snapshot_ms, restored_ms;
 };
 void restore_encode(const struct restore *command, struct buffer *out);
 

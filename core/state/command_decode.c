@@ -332,6 +332,10 @@ struct restore take_restore(struct reader *r)
     struct restore restore = {.cluster = take_id(r)};
     take_raw(r, restore.digest, sizeof restore.digest);
     restore.keep_marks = take_bool(r);
+    if (r->at < r->end) {
+        restore.snapshot_ms = take_i64(r);
+        restore.restored_ms = take_i64(r);
+    }
     return restore;
 }
 

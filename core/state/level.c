@@ -26,16 +26,10 @@ enum status feature_level_check(uint32_t level, struct error *err)
         level, CHRONOS_VERSION, known); /* short, because callers put paths and keys in front */
 }
 
-/* FEATURE_LEVEL: from this entry on, entries may use the level. A node that does not support it stops here. */
-enum status apply_feature_level(struct apply *a)
+enum status raise_feature_level(struct apply *a, uint32_t level)
 {
     struct state_meta *work = &a->state->work;
     uint8_t row[META_FEATURE_LEVEL_SIZE];
-    uint32_t level = take_u32(&a->body);
-    if (!reader_done(&a->body))
-        return apply_malformed(a);
-    if (level <= work->feature_level)
-        return apply_refuse(a, STATUS_STALE);
     enum status status = feature_level_check(level, a->err);
     if (status)
         return status;
@@ -46,4 +40,13 @@ enum status apply_feature_level(struct apply *a)
     return status ? status
                   : apply_put(a, STATE_META, (struct bytes){meta_feature_level, strlen(meta_feature_level)},
                               (struct bytes){row, sizeof row});
+}
+
+/* FEATURE_LEVEL: from this entry on, entries may use the level. A node that does not support it stops here. */
+enum status apply_feature_level(struct apply *a)
+{
+    uint32_t level = take_u32(&a->body);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    return level <= a->state->work.feature_level ? apply_refuse(a, STATUS_STALE) : raise_feature_level(a, level);
 }

@@ -310,6 +310,13 @@ enum status state_get_restored(struct state_view *view, struct id *ret_cluster, 
     return STATUS_OK;
 }
 
+enum status state_get_restores(struct state_view *view, struct restores *ret, struct error *err)
+{
+    struct bytes row = {NULL, 0};
+    enum status status = get(view, STATE_META, (struct bytes){meta_restores, strlen(meta_restores)}, &row, err);
+    return status && status != STATUS_NOT_FOUND ? status : restores_decode(row, ret, err);
+}
+
 enum status state_get_draining(struct state_view *view, uint64_t ret[COMMAND_NODES_MAX], uint32_t *ret_count,
                                struct error *err)
 {

@@ -61,7 +61,7 @@ enum {
     X(IGNORED, "ignore_missed", "Nobody could run the job in time, and the job ignores missed runs.")                  \
     X(QUEUE_FULL, "queue_full", "1,000 runs of the job waited already.")                                               \
     X(EXECUTOR_FAILED, "executor_failed", "The plugin that runs the job stopped on its node.")                         \
-    X(RESTORED, "restored", "The run went on when the backup was made from which the cluster was restored.")           \
+    X(RESTORED, "restored", "The cluster was restored from a snapshot, and the old cluster may have done this work.")  \
     X(PAUSED, "paused", "A pause covers the job.")                                                                     \
     X(CALENDAR, "calendar", "The calendars of the job leave this time out.")                                           \
     X(MAX_RUNS, "max_runs", "The job had as many runs as max_runs allows.")                                            \

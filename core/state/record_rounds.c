@@ -184,6 +184,12 @@ void node_list_json(struct json_writer *w, const char *key, const char *nodes)
     json_array_end(w);
 }
 
+int64_t health_untold(const struct health_row *row)
+{
+    return (row->missed.reason == REASON_RESTORED ? TROUBLE_MISSED : 0) |
+           (row->blocked.cause == REASON_RESTORED ? TROUBLE_BLOCKED : 0);
+}
+
 void health_row_encode(const struct health_row *row, struct buffer *out)
 {
     put_fields_row(out, row, health_fields, COUNT(health_fields));

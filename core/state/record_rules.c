@@ -34,11 +34,12 @@ static const struct member_field rule_fields[] = {
     INT(30, job_rules, tells_output),
 };
 static const struct member_field extra_fields[] = {
-    TEXTS(1, run_extras, locks),    BYTES(2, run_extras, backfill),       INT(3, run_extras, no_dependents),
-    INT(4, run_extras, is_warned),  BYTES(5, run_extras, parents),        BYTES(6, run_extras, context),
-    BYTES(7, run_extras, reported), INT(8, run_extras, reported_bytes),   INT(9, run_extras, siblings),
-    BYTES(10, run_extras, link),    BYTES(11, run_extras, reported_tail), INT(12, run_extras, ping_rid),
-    ID(15, run_extras, round),      INT(16, run_extras, round_flags),     BYTES(17, run_extras, alerts),
+    TEXTS(1, run_extras, locks),         BYTES(2, run_extras, backfill),       INT(3, run_extras, no_dependents),
+    INT(4, run_extras, is_warned),       BYTES(5, run_extras, parents),        BYTES(6, run_extras, context),
+    BYTES(7, run_extras, reported),      INT(8, run_extras, reported_bytes),   INT(9, run_extras, siblings),
+    BYTES(10, run_extras, link),         BYTES(11, run_extras, reported_tail), INT(12, run_extras, ping_rid),
+    ID(15, run_extras, round),           INT(16, run_extras, round_flags),     BYTES(17, run_extras, alerts),
+    INT(18, run_extras, fencing_number),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),
@@ -96,7 +97,8 @@ static const struct member_field backfill_fields[] = {
     INT(4, backfill_row, created_ms),     INT(5, backfill_row, parallel),     INT(6, backfill_row, total),
     INT(7, backfill_row, cursor_ms),      INT(8, backfill_row, position),     INT(9, backfill_row, active),
     INT(10, backfill_row, ended),         INT(11, backfill_row, failed),      BYTES(12, backfill_row, left_out),
-    INT(13, backfill_row, no_dependents), INT(14, backfill_row, most_active),
+    INT(13, backfill_row, no_dependents), INT(14, backfill_row, most_active), INT(15, backfill_row, stopped_ms),
+    INT(16, backfill_row, resume_ms),
 };
 static const struct member_field strike_fields[] = {
     INT(1, strike_row, at_ms),      INT(2, strike_row, stamp_ms),  INT(3, strike_row, ends_node),

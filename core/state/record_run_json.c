@@ -83,6 +83,8 @@ static void write_identity(struct json_writer *w, const struct open_run *run, en
     member_text(w, "reason", reason_name(reason));
     member_text(w, "node_id", run->node);
     json_member_time(w, "started_at", run->started_ms);
+    if (run->extras.fencing_number != 0)
+        json_member_int(w, "fencing_number", run->extras.fencing_number);
 }
 
 /* What the run was started for, if it has such a cause: the runs of `depends_on`, or the events of a message. */

@@ -70,9 +70,10 @@ struct run_extras {
     int64_t ping_rid;           /* level 3: see struct ping */
     struct bytes link;          /* RUN_LINK_SIZE bytes: the span of the request that asked for the run */
     /* Feature level 3: */
-    struct id round;     /* zero: the run begins its round */
-    int64_t round_flags; /* rounds.h; those that follow from the trigger are left out */
-    struct bytes alerts; /* of a notification: serials of the jobs that it is about, 8 bytes each */
+    struct id round;        /* zero: the run begins its round */
+    int64_t round_flags;    /* rounds.h; those that follow from the trigger are left out */
+    struct bytes alerts;    /* of a notification: serials of the jobs that it is about, 8 bytes each */
+    int64_t fencing_number; /* of the newest attempt; 0: it got no lock */
 };
 enum { WARNED_AT_LEVEL_2 = 1, WARNED_AS_SLOW = 2 /* it counts in the job's row of `health` */ };
 enum { RUN_LINK_SIZE = 16 + 8 + 1 }; /* trace id, span id, flags of W3C trace context */
@@ -250,6 +251,9 @@ struct backfill_row {
     int64_t most_active;   /* open runs of the job at which it waits: max_concurrent; 0: no limit */
     struct bytes
         left_out; /* a bit for each slot of the schedule, from the lowest bit of the first byte: it gets no run */
+    /* Feature level 3: a restore has ended it at this time; 0: it goes on. */
+    int64_t stopped_ms;
+    int64_t resume_ms; /* then: the runs of all earlier slots had ended in the snapshot */
 };
 void backfill_row_encode(const struct backfill_row *row, struct buffer *out);
 must_use enum status backfill_row_decode(struct bytes row, struct backfill_row *ret, struct error *err);

@@ -47,7 +47,7 @@ static const struct {
 static const char meta_format[] = "format";
 static const char meta_applied[] = "applied";
 const char meta_restored[] = "restored", meta_feature_level[] = "feature_level", meta_draining[] = "draining",
-           meta_clock_behind[] = "clock_behind";
+           meta_clock_behind[] = "clock_behind", meta_restores[] = "restores", meta_fencing[] = "fencing";
 
 static const struct {
     const char *name;
@@ -65,6 +65,8 @@ static const struct {
     [META_FEATURE_LEVEL] = {meta_feature_level, META_FEATURE_LEVEL_SIZE},
     [META_DRAINING] = {meta_draining, META_DRAINING_SIZE},
     [META_CLOCK_BEHIND] = {meta_clock_behind, META_CLOCK_BEHIND_SIZE},
+    [META_RESTORES] = {meta_restores, RESTORES_SIZE},
+    [META_FENCING] = {meta_fencing, META_FENCING_SIZE},
 };
 
 const char *state_table_name(enum state_table table)

@@ -69,7 +69,7 @@ enum state_change_kind {
     CHANGE_RESOURCE, /* row of resources */
     CHANGE_EVENT,    /* row of events */
     CHANGE_BACKFILL, /* row of backfills */
-    CHANGE_CLOCK,    /* `clock_behind_ms` */
+    CHANGE_CLOCK,    /* `clock_behind_ms`; `scheduled_ms` is restores_dropped_ms */
     CHANGE_PLUGIN,   /* row of strikes of a plugin that is quarantined; gone: it is released */
     /* Feature level 3 */
     CHANGE_HEALTH, /* serial, `count` = its troubles, `row` = row of health alone; empty: no trouble */

@@ -4,6 +4,7 @@
 
 #include "state/command_decode.h"
 #include "state/record_internal.h"
+#include "state/restores.h"
 #include "state/state.h"
 #include "state/tables.h"
 
@@ -15,6 +16,7 @@ enum {
     META_FEATURE_LEVEL_SIZE = 4,
     META_DRAINING_SIZE = 8 * COMMAND_NODES_MAX, /* raft ids; 0: a free element */
     META_CLOCK_BEHIND_SIZE = 8,
+    META_FENCING_SIZE = 8,
     META_REMOVED_SIZE = 8, /* index of the entry that removed the node */
 };
 
@@ -32,6 +34,8 @@ enum state_meta_row {
     META_FEATURE_LEVEL,
     META_DRAINING,
     META_CLOCK_BEHIND,
+    META_RESTORES,
+    META_FENCING,
     META_REMOVED /* one for each name */,
     META_ROW_COUNT
 };
@@ -85,7 +89,8 @@ struct removed_key {
 struct removed_key removed_key(const char *name); /* at most NODE_NAME_MAX bytes */
 bool is_removed_key(struct bytes key);
 
-extern const char meta_restored[], meta_feature_level[], meta_draining[], meta_clock_behind[];
+extern const char meta_restored[], meta_feature_level[], meta_draining[], meta_clock_behind[], meta_restores[],
+    meta_fencing[];
 /* Checks that the row may be in the table: size of the key, format and values of the row, and that key and row
  * agree. CORRUPT: not; the caller adds the row's name (state_wrap_row). */
 must_use enum status state_check_row(enum state_table table, struct bytes key, struct bytes row, struct error *err);

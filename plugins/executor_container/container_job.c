@@ -105,7 +105,7 @@ static bool add_variable(cJSON *list, const char *name, const char *value)
 /* Those of shell jobs, then the job's own. */
 static bool add_environment(cJSON *request, const struct chronos_run *run)
 {
-    char scheduled[TIME_SIZE], attempt[ATTEMPT_SIZE];
+    char scheduled[TIME_SIZE], attempt[ATTEMPT_SIZE], fencing[FENCING_TEXT_SIZE];
     const char *const known[][2] = {{"CHRONOS_JOB_ID", run->job_id},
                                     {"CHRONOS_JOB_NAME", run->job_name},
                                     {"CHRONOS_EXECUTION_ID", run->execution_id},
@@ -113,6 +113,7 @@ static bool add_environment(cJSON *request, const struct chronos_run *run)
                                     {"CHRONOS_ATTEMPT", attempt},
                                     {"CHRONOS_IDEMPOTENCY_KEY", run->idempotency_key},
                                     {"CHRONOS_NODE_ID", run->node_id},
+                                    {"CHRONOS_FENCING_NUMBER", run_fencing_text(run, fencing)},
                                     {"TRACEPARENT", run->traceparent}};
     cJSON *list = cJSON_AddArrayToObject(request, "Env");
     bool fits = list != NULL;

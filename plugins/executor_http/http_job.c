@@ -11,6 +11,7 @@
 
 #include "headers.h"
 #include "job_view.h"
+#include "../run_params.h"
 #include "../template.h"
 
 const char *http_method_name(enum http_method method)
@@ -52,7 +53,8 @@ static enum template_escape body_escape(const struct job_view *view)
 /* Headers that a receiver may rely on, also after a redirect to another origin. */
 static bool add_own_headers(struct curl_slist **list, const struct chronos_run *run)
 {
-    char time[64], attempt[16];
+    char time[64], attempt[16], fencing[FENCING_TEXT_SIZE];
+    bool fenced = run_fencing_text(run, fencing)[0] != '\0';
     bool traced = run->traceparent != NULL && run->traceparent[0] != '\0';
 
     plugin_format_time(run->scheduled_unix_ns, time, sizeof(time));
@@ -61,6 +63,7 @@ static bool add_own_headers(struct curl_slist **list, const struct chronos_run *
            header_add(list, "X-Chronos-Execution-ID", run->execution_id) &&
            header_add(list, "X-Chronos-Scheduled-Time", time) && header_add(list, "X-Chronos-Attempt", attempt) &&
            header_add(list, "Idempotency-Key", run->idempotency_key) &&
+           (!fenced || header_add(list, "X-Chronos-Fencing-Number", fencing)) &&
            (!traced || header_add(list, "traceparent", run->traceparent)) && header_add(list, "Accept", "*/*") &&
            curl_slist_append(*list, "Expect:") != NULL; /* avoids an extra round trip before a large body */
 }

@@ -38,8 +38,8 @@ struct view {
 
 /* Set for every run. A job's env must not replace them, because programs use them to repeat work safely. */
 static const char *const own_variables[] = {
-    "CHRONOS_JOB_ID",  "CHRONOS_JOB_NAME",        "CHRONOS_EXECUTION_ID", "CHRONOS_SCHEDULED_TIME",
-    "CHRONOS_ATTEMPT", "CHRONOS_IDEMPOTENCY_KEY", "CHRONOS_NODE_ID",      "TRACEPARENT",
+    "CHRONOS_JOB_ID",          "CHRONOS_JOB_NAME", "CHRONOS_EXECUTION_ID", "CHRONOS_SCHEDULED_TIME", "CHRONOS_ATTEMPT",
+    "CHRONOS_IDEMPOTENCY_KEY", "CHRONOS_NODE_ID",  "TRACEPARENT",          "CHRONOS_FENCING_NUMBER",
 };
 
 /* The node that runs the job resolves secret references, so their content is unknown when a job is saved. */
@@ -397,7 +397,7 @@ static void pack_events(struct packer *packer, const struct chronos_run *run)
 /* `user` NULL: the guardian knows the user of the run, and adds HOME, USER and LOGNAME. */
 static void pack_environment(struct packer *packer, const struct shell_user *user, const struct chronos_run *run)
 {
-    char time[64], attempt[16];
+    char time[64], attempt[16], fencing[FENCING_TEXT_SIZE];
 
     plugin_format_time(run->scheduled_unix_ns, time, sizeof(time));
     (void)snprintf(attempt, sizeof(attempt), "%u", (unsigned)run->attempt);
@@ -418,6 +418,9 @@ static void pack_environment(struct packer *packer, const struct shell_user *use
     pack_variable(packer, "CHRONOS_NODE_ID", run->node_id);
     if (run->traceparent != NULL && run->traceparent[0] != '\0') {
         pack_variable(packer, "TRACEPARENT", run->traceparent);
+    }
+    if (run_fencing_text(run, fencing)[0] != '\0') {
+        pack_variable(packer, "CHRONOS_FENCING_NUMBER", fencing);
     }
     pack_events(packer, run);
     for (uint32_t i = 0; i < run->n_params; i++) {

@@ -287,14 +287,16 @@ static bool read_results(struct session *s)
  * outlast a COMMIT or ROLLBACK of the job. */
 static const char set_values[] = "SELECT pg_backend_pid(), set_config('chronos.execution_id', $1, false), "
                                  "set_config('chronos.idempotency_key', $2, false), "
-                                 "set_config('chronos.scheduled_time', $3, false)";
+                                 "set_config('chronos.scheduled_time', $3, false), "
+                                 "set_config('chronos.fencing_number', $4, false)";
 
 /* Runs a query before the job's statement, without output. */
 static bool prepare(struct session *s, const char *query)
 {
-    const char *const values[] = {s->job->execution_id, s->job->idempotency_key, s->job->scheduled_time};
+    const char *const values[] = {s->job->execution_id, s->job->idempotency_key, s->job->scheduled_time,
+                                  s->job->fencing_number};
     bool is_good =
-        PQsendQueryParams(s->connection, query, query == set_values ? 3 : 0, NULL, values, NULL, NULL, 0) == 1;
+        PQsendQueryParams(s->connection, query, query == set_values ? 4 : 0, NULL, values, NULL, NULL, 0) == 1;
     PGresult *result;
 
     while (is_good && receive(s) && (result = PQgetResult(s->connection)) != NULL) {

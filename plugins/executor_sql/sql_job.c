@@ -126,14 +126,15 @@ static bool copy_values(struct sql_job *job, const struct chronos_run *run)
 
 static bool copy_all(struct sql_job *job, const struct chronos_run *run)
 {
-    char scheduled[TIME_SIZE];
+    char scheduled[TIME_SIZE], fencing[FENCING_TEXT_SIZE];
 
     plugin_format_time(run->scheduled_unix_ns, scheduled, sizeof(scheduled));
     return text_copy(&job->url, run_param_text(run, "url")) &&
            text_copy(&job->password, run_param_text(run, "password")) &&
            text_copy(&job->statement, run_param_text(run, "statement")) && text_copy(&job->name, run->job_name) &&
            text_copy(&job->execution_id, run->execution_id) && text_copy(&job->idempotency_key, run->idempotency_key) &&
-           text_copy(&job->scheduled_time, scheduled) && copy_values(job, run);
+           text_copy(&job->scheduled_time, scheduled) &&
+           text_copy(&job->fencing_number, run_fencing_text(run, fencing)) && copy_values(job, run);
 }
 
 int32_t sql_job_new(const struct chronos_run *run, void **ret, struct chronos_error *err)
@@ -172,5 +173,6 @@ void sql_job_free(void *given)
     free(job->execution_id);
     free(job->idempotency_key);
     free(job->scheduled_time);
+    free(job->fencing_number);
     free(job);
 }

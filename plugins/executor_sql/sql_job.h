@@ -8,7 +8,7 @@ struct sql_job {
     char *url, *password, *statement; /* password NULL: none */
     char **values;                    /* of $1, $2 ...; NULL ends the list */
     int value_count, connect_timeout_ms;
-    char *name, *execution_id, *idempotency_key, *scheduled_time;
+    char *name, *execution_id, *idempotency_key, *scheduled_time, *fencing_number;
 };
 
 /* Checks the parameters of a job that is being saved, when references to secrets are not resolved yet. Pure. */

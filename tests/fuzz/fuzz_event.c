@@ -12,9 +12,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     struct bytes rest = {data + 1, size - 1};
     buffer_init(&out, 1 << 20);
-    if (data[0] % 2 == 0 && event_position_parse(rest, &position)) {
+    if (data[0] % 2 == 0 && event_position_parse(rest, "", &position)) {
         buffer_appendf(&out, "%llu-%u", (unsigned long long)position.index, position.number);
-        CHECK(event_position_parse(buffer_bytes(&out), &again));
+        CHECK(event_position_parse(buffer_bytes(&out), "", &again));
         CHECK(event_position_compare(position, again) == 0);
     } else if (data[0] % 2 == 1) {
         json_append_members(rest, left_out, &out);

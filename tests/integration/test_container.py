@@ -50,6 +50,12 @@ class InMachine(TestCase):
     def left(self):
         return subprocess.run([*PODMAN, "ps", "-aq"], check=True, capture_output=True, text=True).stdout.split()
 
+    def test_1_fencing_number(self):
+        config = {"image": IMAGE, "args": ["sh", "-c", "echo $CHRONOS_FENCING_NUMBER"], "network": "none", "pull": "never"}
+        self.node.create(name="fenced", schedule="@manually", executor="container", config=config, locks=["db"])
+        run = self.node.ended(self.node.trigger("fenced")["id"])
+        self.assertEqual(run["output"], f"{run['fencing_number']}\n")
+
     def test_1_output_environment_and_exit_code(self):
         run, output = self.run_job("good", "sh", "-c", "echo $CHRONOS_JOB_NAME $COLOUR; echo problem >&2; id -u; cat", environment={"COLOUR": "a b"},
                                    user="1234")

@@ -63,6 +63,13 @@ class SqlTest(TestCase):
         _, output = self.run_job("key", "SELECT length(current_setting('chronos.idempotency_key')) > 10 AS has_key")
         self.assertEqual(output, "has_key\nt\n")
 
+    def test_the_statement_knows_its_fencing_number(self):
+        config = {"url": self.database.url, "password": "${env:DATABASE_PASSWORD}", "parameters": ["{{.FencingNumber}}"],
+                  "statement": "SELECT current_setting('chronos.fencing_number'), $1::bigint"}
+        self.node.create(name="fenced", schedule="@manually", executor="sql", config=config, locks=["db"])
+        run = self.node.ended(self.node.trigger("fenced")["id"])
+        self.assertEqual(run["output"].splitlines()[1], "{0},{0}".format(run["fencing_number"]))
+
     def test_an_open_transaction_fails(self):
         self.database.ask("CREATE TABLE t4 (t text)")
         for number, (url, value) in enumerate(((self.database.url, "'a'"), (self.pool.url, "'a'"), (self.pool.url, RUN))):

@@ -27,5 +27,7 @@ def check_alerts(world):
         for job in world.jobs.values():
             state = job.shown["health"]["state"]
             events = [alert.event for alert in alerts if key_of(alert.job) == job.key]
+            if state == "missed" and "was restored" in job.shown["health"]["reason"]:
+                continue  # it sends nothing, so an alert stays as it is
             if not matches(state, events, hears_of(notifier, job)):
                 yield f"{job.name} is {state}, but the open alerts about it at {notifier} are {events}"

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from harness import instant
 
 SCRIPT = """
-say() { echo "$1 $key $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $CHRONOS_SCHEDULED_TIME $CHRONOS_NODE_ID" >>journal; }
+say() { echo "$1 $key $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $CHRONOS_SCHEDULED_TIME $CHRONOS_NODE_ID ${CHRONOS_FENCING_NUMBER:-0}" >>journal; }
 result=success fault=
 [ ! -e "fault-$key" ] || read -r fault <"fault-$key"
 case $fault in always | "attempt-$CHRONOS_ATTEMPT" | "$CHRONOS_NODE_ID") result=failed ;; esac
@@ -28,6 +28,7 @@ class Attempt:
     time: float
     node: str
     start: int
+    fencing_number: int  # 0: none
     end: float = math.inf
     result: str = None  # success or failed; None while it runs, and if it was killed
     was_held: bool = False
@@ -65,15 +66,15 @@ class Commands:
     def record(self, key, run, result):
         """Notes work that the test has done in place of a command."""
         with open(self.folder / "journal", "a") as journal:
-            journal.write("".join(f"{word} {key} {run['id']} 1 {run['scheduled_time']} elsewhere\n" for word in ("start", result)))
+            journal.write("".join(f"{word} {key} {run['id']} 1 {run['scheduled_time']} elsewhere 0\n" for word in ("start", result)))
 
     def attempts(self, key=None):
         """In the order of their starts."""
         found, newest = [], {}
         for number, line in enumerate((self.folder / "journal").read_text().split("\n")[:-1]):
-            word, job, execution, attempt, time, node = line.split()
+            word, job, execution, attempt, time, node, fencing = line.split()
             if word == "start":
-                found.append(Attempt(job, execution, instant(time), node, number))
+                found.append(Attempt(job, execution, instant(time), node, number, int(fencing)))
                 newest[execution, attempt] = found[-1]
             elif word == "held":
                 newest[execution, attempt].was_held = True

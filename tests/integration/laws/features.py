@@ -114,6 +114,10 @@ def holders_keep_apart(world, job, locks):
     sharing = [other for other in world.unedited() if set(locks) & set(other.fields.get("locks", ()))]
     for a, b in overlaps([attempt for other in sharing for attempt in fresh_attempts(world, other, AUTOMATIC + ("manual", "backfill"))]):
         yield f"{a.execution} of {a.key} and {b.execution} of {b.key} ran at the same time"
+    for attempt in fresh_attempts(world, job, AUTOMATIC + ("manual", "backfill")):
+        earlier = [other.fencing_number for other in world.commands.attempts() if other.end < attempt.start]
+        if attempt.fencing_number <= max(earlier, default=0):
+            yield f"{attempt.execution} has the fencing number {attempt.fencing_number}, after {max(earlier, default=0)}"
 
 
 @feature("exclude", 0.12, ["always"], ["half-past"], ["half-past"])

@@ -578,13 +578,13 @@ static void positions(void **state)
         "", "-", "1-", "-1", "1-2-3", "1 ", "x", "99999999999999999999", "1-4294967296"};
     struct event_position position;
     (void)state;
-    assert_true(event_position_parse((struct bytes){"812-3", 5}, &position));
+    assert_true(event_position_parse((struct bytes){"812-3", 5}, "", &position));
     assert_int_equal(position.index, 812);
     assert_int_equal(position.number, 3);
-    assert_true(event_position_parse((struct bytes){"18446744073709551615", 20}, &position));
+    assert_true(event_position_parse((struct bytes){"18446744073709551615", 20}, "", &position));
     assert_int_equal(position.number, EVENT_NUMBER_LAST);
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
-        assert_false(event_position_parse((struct bytes){wrong[i], strlen(wrong[i])}, &position));
+        assert_false(event_position_parse((struct bytes){wrong[i], strlen(wrong[i])}, "", &position));
 }
 
 static void members(void **state)

@@ -55,6 +55,7 @@ static struct chronos_run sample_run(void)
                                 .scheduled_unix_ns = -5,
                                 .timeout_ns = 9,
                                 .job_version = 4,
+                                .fencing_number = UINT64_C(1) << 50,
                                 .job_id = "job_1",
                                 .job_name = "nightly",
                                 .execution_id = "exec_1",
@@ -83,6 +84,7 @@ static void test_run(void **state)
     assert_int_equal(read.run.scheduled_unix_ns, -5);
     assert_int_equal(read.run.timeout_ns, 9);
     assert_int_equal(read.run.job_version, 4);
+    assert_int_equal(read.run.fencing_number, run.fencing_number);
     assert_int_equal(read.run.output_limit, 1000);
     assert_string_equal(read.run.job_id, "job_1");
     assert_string_equal(read.run.job_name, "nightly");

@@ -46,7 +46,7 @@ function range(query, now) {
 
 export function Backfill({name, query, now}) {
   const {data: job, error} = useApi(`jobs/${name}`, {topics: []});
-  const [draft, setDraft] = useState(() => ({...range(query, now), parallel: 1, again: false, dependents: true}));
+  const [draft, setDraft] = useState(() => ({...range(query, now), parallel: Number(query.get("parallel")) || 1, again: false, dependents: query.get("dependents") !== "false"}));
   const [from, to] = [draft.from, draft.to].map((text) => readTime(text, now));
   const question = from && to ? JSON.stringify({from: iso(from), to: iso(to), parallel: Number(draft.parallel), include_done: draft.again, dependents: draft.dependents}) : "";
   const plan = usePlan(name, question);

@@ -123,6 +123,7 @@ function facts(run, good, now) {
     run.parents?.length > 0 && [run.reason === "parent" ? "Skipped because of" : "Started by", h(RunLinks, {ids: run.parents})],
     run.waits_for && ["Lock", h("a", {href: "#/settings/locks"}, run.waits_for.lock)],
     run.waits_for?.holders.length > 0 && ["Held by", joined(run.waits_for.holders.map((one) => h("a", {href: `#/runs/${one.execution}`}, one.job)))],
+    run.fencing_number && ["Fencing number", String(run.fencing_number)],
     run.next_attempt_at && ["Next attempt", distance(Date.parse(run.next_attempt_at), now)],
     run.typical_ms && ["Usually", about(run.typical_ms)],
     run.node_id && ["Node", run.node_id],
