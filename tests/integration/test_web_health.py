@@ -26,6 +26,22 @@ class Health(PageCase):
         page.sees(rf"{name}\s+{state.capitalize()}.*{reason}")
         return page
 
+    def test_after_a_restore(self):
+        with Node() as node:
+            wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "the feature level")
+            node.create(name="a", schedule="@yearly", command="sleep 100", locks=["db"])
+            node.post("/api/v1/jobs/a/backfill", {"from": "2020-01-01T00:00:00Z", "to": "2022-01-01T00:00:00Z"})
+            (run,) = wait_for(lambda: node.executions(status="running"), "the first run")
+            node.arguments = ["--restore-snapshot", node.post("/api/v1/cluster/snapshots").json["file"]]
+            node.kill9()
+            node.start()
+            page = self.show(node, f"runs/{run['id']}")
+            page.sees(rf"Fencing number\s+{run['fencing_number']}")
+            self.go("jobs/a")
+            page.sees("A restore ended a backfill after 0 of 3 runs.*the old cluster may have run them")
+            page.press("Continue it")
+            page.sees("(?s)Backfill past times.*3 runs")
+
     def test_paused_and_disabled(self):
         with Node() as node:
             for name in ("a", "b", "c"):
