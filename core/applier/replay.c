@@ -56,27 +56,48 @@ static bool replay_entry(void *arg, const struct log_entry *entry)
     return true;
 }
 
+static void begin_replay(struct replay *replay, struct state *state, uint64_t until, struct error *err)
+{
+    *replay = (struct replay){.state = state, .until = until, .err = err};
+    replay->entries = calloc(APPLY_ENTRIES_MAX, sizeof *replay->entries);
+    replay->results = calloc(APPLY_ENTRIES_MAX, sizeof *replay->results);
+    state_changes_init(&replay->changes);
+    buffer_init(&replay->bytes, APPLY_BYTES_MAX + ENTRY_SIZE_MAX);
+    if (replay->entries == NULL || replay->results == NULL)
+        replay->status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+static enum status end_replay(struct replay *replay)
+{
+    flush_replay(replay);
+    buffer_deinit(&replay->bytes);
+    state_changes_deinit(&replay->changes);
+    free(replay->results);
+    free(replay->entries);
+    return replay->status == STATUS_OK ? STATUS_OK : error_wrap(replay->err, "replay the log");
+}
+
 enum status replay_log(struct state *state, struct log *log, uint64_t until, struct error *err)
 {
-    struct replay replay = {.state = state, .until = until, .err = err, .status = STATUS_NO_MEMORY};
-    replay.entries = calloc(APPLY_ENTRIES_MAX, sizeof *replay.entries);
-    replay.results = calloc(APPLY_ENTRIES_MAX, sizeof *replay.results);
-    state_changes_init(&replay.changes);
-    buffer_init(&replay.bytes, APPLY_BYTES_MAX + ENTRY_SIZE_MAX);
-    if (replay.entries == NULL || replay.results == NULL) {
-        (void)error_set(err, STATUS_NO_MEMORY, "out of memory");
-    } else {
-        replay.status = STATUS_OK;
-        enum status status = log_replay(log, state_applied(state).index + 1, replay_entry, &replay, err);
-        if (replay.status == STATUS_OK)
-            replay.status = status;
-        flush_replay(&replay);
-    }
+    struct replay replay;
+    begin_replay(&replay, state, until, err);
+    enum status status = replay.status;
+    if (status == STATUS_OK)
+        status = log_replay(log, state_applied(state).index + 1, replay_entry, &replay, err);
+    if (replay.status == STATUS_OK)
+        replay.status = status;
+    status = end_replay(&replay);
     if (replay.total > 0 && log_last(log)->index > 1) /* a new cluster has one entry */
         LOG_INFO("replayed the log", LOG_U64("entries", replay.total));
-    buffer_deinit(&replay.bytes);
-    state_changes_deinit(&replay.changes);
-    free(replay.results);
-    free(replay.entries);
-    return replay.status == STATUS_OK ? STATUS_OK : error_wrap(err, "replay the log");
+    return status;
+}
+
+enum status replay_salvaged(struct state *state, const struct log_salvage *log, uint64_t until, struct error *err)
+{
+    struct replay replay;
+    begin_replay(&replay, state, until, err);
+    size_t at = log_salvage_after(log, state_applied(state).index);
+    while (at < log->count && replay_entry(&replay, &log->entries[at]))
+        at++;
+    return end_replay(&replay);
 }

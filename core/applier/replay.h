@@ -4,8 +4,12 @@
 #define CHRONOS_APPLIER_REPLAY_H
 
 #include "log/log.h"
+#include "log/salvage.h"
 #include "state/state.h"
 
 must_use enum status replay_log(struct state *state, struct log *log, uint64_t until, struct error *err);
+/* The same for a damaged log, which must have all these entries. */
+must_use enum status replay_salvaged(struct state *state, const struct log_salvage *log, uint64_t until,
+                                     struct error *err);
 
 #endif

@@ -94,6 +94,20 @@ enum status state_mark_look(const char *data_dir, uint64_t node, const char **re
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+uint64_t state_mark_node(const char *data_dir)
+{
+    char path[DATA_DIR_PATH_SIZE];
+    struct buffer found;
+    struct error err;
+    uint64_t node = 0;
+    buffer_init(&found, 2 * TEXT_SIZE);
+    if (path_join(path, sizeof path, data_dir, name, &err) != STATUS_OK || file_read(path, &found, &err) != STATUS_OK ||
+        found.size == 0 || sscanf(found.data, "log %" SCNx64, &node) != 1)
+        node = 0;
+    buffer_deinit(&found);
+    return node;
+}
+
 bool state_mark_is_there(const char *data_dir)
 {
     char path[DATA_DIR_PATH_SIZE];

@@ -14,6 +14,8 @@
  * nothing. `node`: the raft id in the log's hard state. CONFLICT: the state was in use with another log, so this one
  * cannot rebuild it. */
 must_use enum status state_mark_look(const char *data_dir, uint64_t node, const char **ret_lost, struct error *err);
+/* The raft id that the file names; 0: none. */
+uint64_t state_mark_node(const char *data_dir);
 /* False: the last process has synced and closed state and log, so the page cache has what the disk has. */
 bool state_mark_is_there(const char *data_dir);
 /* Before the first commit. Durable. */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/data_dir.h"
 #include "base/file.h"
@@ -40,6 +41,31 @@ static bool is_leftover(const char *name, uint64_t live)
     const char *number = name + sizeof prefix - 1;
     return strncmp(name, prefix, sizeof prefix - 1) == 0 && number[0] != '\0' &&
            strspn(number, "0123456789") == strlen(number) && strtoull(number, NULL, 10) != live;
+}
+
+uint64_t state_store_newest(const char *data_dir)
+{
+    uint64_t newest = 0;
+    const struct dirent *entry;
+    DIR *directory = opendir(data_dir);
+    while (directory != NULL && (entry = readdir(directory)) != NULL) {
+        const uint64_t number =
+            is_leftover(entry->d_name, 0) ? strtoull(entry->d_name + sizeof prefix - 1, NULL, 10) : 0;
+        newest = number > newest ? number : newest;
+    }
+    if (directory != NULL)
+        (void)closedir(directory); /* only read, so nothing can be lost */
+    return newest;
+}
+
+enum status state_store_find(const char *data_dir, uint64_t live, char *ret, size_t size, struct error *err)
+{
+    enum status status = state_store_path(data_dir, live, ret, size, err);
+    if (status != STATUS_OK || access(ret, F_OK) == 0)
+        return status;
+    const uint64_t newest = state_store_newest(data_dir);
+    return newest > 0 ? state_store_path(data_dir, newest, ret, size, err)
+                      : error_set(err, STATUS_NOT_FOUND, "%s has no state", data_dir);
 }
 
 void state_store_clean(const char *data_dir, uint64_t live)

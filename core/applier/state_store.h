@@ -19,6 +19,9 @@ must_use enum status state_store_open(const struct state_store_config *config, c
 
 /* data_dir/state-<number> */
 must_use enum status state_store_path(const char *data_dir, uint64_t number, char *ret, size_t size, struct error *err);
+uint64_t state_store_newest(const char *data_dir); /* the highest number of a state directory; 0: none. Blocks */
+/* The path of state-<live>, or if that is missing, of the newest state. NOT_FOUND: there is none. Blocks. */
+must_use enum status state_store_find(const char *data_dir, uint64_t live, char *ret, size_t size, struct error *err);
 /* Deletes the state directories with another number than `live`. Renamed ones stay. Blocks. */
 void state_store_clean(const char *data_dir, uint64_t live);
 

@@ -198,6 +198,60 @@ enum status file_write_atomic(const char *path, const void *data, size_t size, u
     return status;
 }
 
+static enum status copy_into(int fd, const char *from, struct file_draft *draft, struct error *err)
+{
+    char block[64 << 10];
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK) {
+        const ssize_t size = read(fd, block, sizeof block);
+        if (size == 0)
+            break;
+        if (size > 0)
+            status = file_draft_write(draft, block, (size_t)size, err);
+        else if (errno != EINTR)
+            status = error_set_errno(err, errno == EIO ? STATUS_CORRUPT : STATUS_IO, errno, "read %s", from);
+    }
+    return status;
+}
+
+enum status file_copy(const char *from, const char *to, struct error *err)
+{
+    struct file_draft draft = {.fd = -1};
+    const int fd = open(from, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return error_set_errno(err, errno == ENOENT ? STATUS_NOT_FOUND : STATUS_IO, errno, "open %s", from);
+    enum status status = file_draft_open(to, &draft, err);
+    if (status == STATUS_OK)
+        status = copy_into(fd, from, &draft, err);
+    if (status == STATUS_OK)
+        status = file_draft_publish(&draft, 0600, err);
+    file_draft_discard(&draft);
+    (void)close(fd); /* only read */
+    return status;
+}
+
+enum status directory_copy(const char *from, const char *to, struct error *err)
+{
+    char old[FILE_PATH_SIZE], made[FILE_PATH_SIZE];
+    const struct dirent *entry;
+    struct stat about;
+    enum status status = STATUS_OK;
+    DIR *directory = opendir(from);
+    if (directory == NULL)
+        return error_set_errno(err, errno == ENOENT ? STATUS_NOT_FOUND : STATUS_IO, errno, "open %s", from);
+    while (status == STATUS_OK && (entry = readdir(directory)) != NULL) {
+        if (fstatat(dirfd(directory), entry->d_name, &about, 0) == 0 && !S_ISREG(about.st_mode))
+            continue;
+        status = path_join(old, sizeof old, from, entry->d_name, err);
+        if (status == STATUS_OK)
+            status = path_join(made, sizeof made, to, entry->d_name, err);
+        if (status == STATUS_OK)
+            status = file_copy(old, made, err);
+    }
+    (void)closedir(directory); /* only read, so nothing can be lost */
+    return status;
+}
+
 static enum status make_one(const char *path, unsigned mode, struct error *err)
 {
     if (mkdir(path, (mode_t)mode) == 0)

@@ -31,6 +31,10 @@ must_use enum status file_draft_publish(struct file_draft *draft, unsigned mode,
 void file_draft_discard(struct file_draft *draft); /* accepts a draft that has ended */
 /* Renames a file that is durable; its new name is durable, too. Both are in one directory. */
 must_use enum status file_move(const char *from, const char *to, struct error *err);
+/* Copies a file, durably and with mode 0600. NOT_FOUND: there is none; CORRUPT: the disk cannot read it. */
+must_use enum status file_copy(const char *from, const char *to, struct error *err);
+/* The same for the files of a directory, without subdirectories; `to` exists. */
+must_use enum status directory_copy(const char *from, const char *to, struct error *err);
 /* mkdir -p; `mode` holds for the directories that it creates. OK if the directory exists. */
 must_use enum status directory_make(const char *path, unsigned mode, struct error *err);
 /* Removes a directory and its files; it must have no subdirectories. OK if there is no such directory. */

@@ -1,6 +1,5 @@
 #include "cluster/store_check.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -105,25 +104,8 @@ static void check_log(struct checking *c)
 /* Finds the state directory that the log names; without a log, the newest one. False: none. */
 static bool find_live(struct checking *c, uint64_t *ret)
 {
-    bool found = c->findings.has_log;
-    DIR *directory;
-    const struct dirent *entry;
-    *ret = found ? c->findings.hard.live : 0;
-    if (found || (directory = opendir(c->config->data_dir)) == NULL)
-        return found;
-    while ((entry = readdir(directory)) != NULL) {
-        uint64_t number;
-        char canonical[32];
-        if (sscanf(entry->d_name, "state-%" SCNu64, &number) != 1)
-            continue;
-        (void)snprintf(canonical, sizeof canonical, "state-%" PRIu64, number); /* the name always fits */
-        if (strcmp(entry->d_name, canonical) == 0 && (!found || number > *ret)) {
-            *ret = number;
-            found = true;
-        }
-    }
-    (void)closedir(directory); /* only read, so nothing can be lost */
-    return found;
+    *ret = c->findings.has_log ? c->findings.hard.live : state_store_newest(c->config->data_dir);
+    return *ret > 0;
 }
 
 static void check_contents(struct checking *c)

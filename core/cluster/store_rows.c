@@ -1,8 +1,10 @@
 #include "cluster/store_rows.h"
 
+#include "applier/state_mark.h"
 #include "applier/state_store.h"
 #include "base/data_dir.h"
 #include "base/file.h"
+#include "base/logging.h"
 #include "log/log.h"
 
 struct reading {
@@ -33,27 +35,33 @@ static enum status read_state(const struct state *state, struct reading *reading
     return status;
 }
 
-/* The path of the state that the log uses. */
+/* The path of the state that the log uses; without a log, of the newest one. */
 static enum status find_state(const struct store_check_config *config, char ret[DATA_DIR_PATH_SIZE], struct error *err)
 {
     char path[DATA_DIR_PATH_SIZE];
     struct log *log = NULL;
     const struct log_config inspected = {.clock = config->clock, .directory = path};
+    const char *lost = NULL;
     enum status status =
         path_join(path, sizeof path, config->log_dir != NULL ? config->log_dir : config->data_dir, "log", err);
     if (status == STATUS_OK)
         status = log_inspect(&inspected, &log, err);
     if (status != STATUS_OK)
-        return error_wrap(err, "the log (if storage.log_dir is set, give --config)");
-    status = state_store_path(config->data_dir, log_hard(log)->live, ret, DATA_DIR_PATH_SIZE, err);
+        LOG_WARN("the log cannot be read, so the state may lack its newest entries", LOG_ERROR_FIELD(err),
+                 LOG_HINT("if storage.log_dir is set, give --config"));
+    if (state_mark_look(config->data_dir, state_mark_node(config->data_dir), &lost, err) == STATUS_OK && lost != NULL)
+        LOG_WARN("the state may be a mixture of old and new rows", LOG_STRING("reason", lost));
+    status = state_store_find(config->data_dir, log != NULL ? log_hard(log)->live : 0, ret, DATA_DIR_PATH_SIZE, err);
     log_close(log);
     return status;
 }
 
 enum status store_rows(const struct store_check_config *config, store_row take, void *arg, struct error *err)
 {
-    const struct state_store_config store_config = {
-        .backend = config->backend, .backend_options = config->backend_options, .clock = config->clock};
+    const struct state_store_config store_config = {.backend = config->backend,
+                                                    .backend_options = config->backend_options,
+                                                    .clock = config->clock,
+                                                    .is_plain = data_dir_format(config->data_dir) == 1};
     struct reading reading = {.take = take, .arg = arg};
     struct data_dir data = {.lock_fd = -1};
     char path[DATA_DIR_PATH_SIZE];

@@ -3,6 +3,7 @@
 #include "applier/state_mark.h"
 #include "cluster/cluster_internal.h"
 #include "cluster/store_convert.h"
+#include "cluster/store_repair.h"
 #include "cluster/upgrade.h"
 #include "snapshot/rebuild.h"
 #include "snapshot/restore.h"
@@ -55,6 +56,8 @@ enum status cluster_stores_open(const struct cluster_config *config, struct clus
                                            .store = state_store_of(config),
                                            .told = config->rebuilding,
                                            .told_arg = config->rebuilding_arg};
+    if (status == STATUS_OK)
+        status = store_repair_check(stores.dirs.data.path, err);
     if (status == STATUS_OK)
         status = store_convert_end(stores.dirs.data.path, config->backend->id, err);
     if (status == STATUS_OK)

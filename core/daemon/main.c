@@ -19,6 +19,7 @@
 #include "daemon/store_check_command.h"
 #include "daemon/store_convert_command.h"
 #include "daemon/store_dump_command.h"
+#include "daemon/store_repair_command.h"
 
 enum { EXIT_USAGE = 2, EXIT_DATA = 65, EXIT_CONFIG = 78, EXIT_SECOND_CLUSTER = 79 };
 enum { PATH_SIZE = 4096, HEAP_ARENAS = 2 };
@@ -142,9 +143,10 @@ static bool find_directory(struct options *options)
 
 static bool use_directory(const struct options *options, const struct config *config)
 {
-    return options->action == ACTION_STORE_CONVERT ? store_convert_directory(config, options->to, print_problem)
-           : options->action == ACTION_STORE_DUMP  ? store_dump(config, print_problem)
-                                                   : store_check_directory(config, print_problem);
+    return options->action == ACTION_STORE_CONVERT  ? store_convert_directory(config, options->to, print_problem)
+           : options->action == ACTION_STORE_REPAIR ? store_repair_directory(config, options->to, print_problem)
+           : options->action == ACTION_STORE_DUMP   ? store_dump(config, print_problem)
+                                                    : store_check_directory(config, print_problem);
 }
 
 /* A snapshot needs no configuration. A directory is read with the backend that wrote it and the options in the
@@ -293,7 +295,7 @@ int main(int argc, char **argv)
         return EXIT_SUCCESS;
     }
     if (options.action == ACTION_STORE_CHECK || options.action == ACTION_STORE_CONVERT ||
-        options.action == ACTION_STORE_DUMP)
+        options.action == ACTION_STORE_DUMP || options.action == ACTION_STORE_REPAIR)
         return use_store(&options);
     struct config *config = load(&options);
     if (config == NULL)

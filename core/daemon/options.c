@@ -10,6 +10,7 @@ const char options_help[] =
     "       chronos store check DIRECTORY|SNAPSHOT [-f FILE]\n"
     "       chronos store convert --to lmdb|sqlite [DIRECTORY] [-f FILE]\n"
     "       chronos store dump [DIRECTORY] [-f FILE]\n"
+    "       chronos store repair --to NEW_DIRECTORY [DIRECTORY] [-f FILE]\n"
     "\n"
     "Runs a node of Chronos, the distributed cron. Without a configuration file, the node listens on\n"
     "127.0.0.1:8080 and stores its data in ./chronos-data.\n"
@@ -31,14 +32,16 @@ const char options_help[] =
     "config validate checks the configuration and the environment, and prints errors with line and key.\n"
     "store check reads the data directory of a stopped node, or a snapshot, and names what is damaged.\n"
     "store convert moves a stopped node to another storage backend. store dump prints its state as\n"
-    "lines of JSON, without secrets. Without DIRECTORY, both take cluster.data_dir.\n"
+    "lines of JSON, without secrets. store repair makes a new data directory from what is intact in a\n"
+    "damaged one, and says what is lost. Without DIRECTORY, these three take cluster.data_dir.\n"
     "\n"
     "The environment can set every key of the configuration: CHRONOS_SERVER_HTTP_ADDRESS is\n"
     "server.http.address.\n"
     "\n"
     "Exit codes: 0 stopped as asked, 1 could not start or store check found damage, 2 wrong usage,\n"
     "65 data is damaged or of a newer version, 74 the disk failed, 78 the configuration is not valid,\n"
-    "79 the node founded a cluster, but belongs to another one.\n";
+    "79 the node founded a cluster, but belongs to another one, 80 the node has a committed entry that\n"
+    "the leader lacks.\n";
 
 static const struct {
     const char *name, *key;
@@ -110,6 +113,7 @@ static const struct {
     {"check", "chronos store check DIRECTORY|SNAPSHOT [-f FILE]", ACTION_STORE_CHECK},
     {"convert", "chronos store convert --to lmdb|sqlite [DIRECTORY] [-f FILE]", ACTION_STORE_CONVERT},
     {"dump", "chronos store dump [DIRECTORY] [-f FILE]", ACTION_STORE_DUMP},
+    {"repair", "chronos store repair --to NEW_DIRECTORY [DIRECTORY] [-f FILE]", ACTION_STORE_REPAIR},
 };
 enum { STORE_COMMANDS = sizeof store_commands / sizeof store_commands[0] };
 
@@ -118,6 +122,8 @@ static enum status check_store_options(const struct options *options, const char
     const char *to = options->to;
     if (options->action == ACTION_STORE_CHECK && options->path == NULL)
         return error_set(err, STATUS_INVALID, "usage: %s", usage);
+    if (options->action == ACTION_STORE_REPAIR && (to == NULL || to[0] == '\0'))
+        return error_set(err, STATUS_INVALID, "--to is missing; usage: %s", usage);
     if (options->action != ACTION_STORE_CONVERT)
         return STATUS_OK;
     return to != NULL && (strcmp(to, "lmdb") == 0 || strcmp(to, "sqlite") == 0)
@@ -131,15 +137,15 @@ static enum status parse_store(int argc, char **argv, struct options *options, s
     while (command < STORE_COMMANDS && (argc < 3 || strcmp(argv[2], store_commands[command].name) != 0))
         command++;
     if (command == STORE_COMMANDS)
-        return error_set(err, STATUS_INVALID, "usage: chronos store check, convert or dump; see chronos --help");
+        return error_set(err, STATUS_INVALID,
+                         "usage: chronos store check, convert, dump or repair; see chronos --help");
     const char *usage = store_commands[command].usage;
     options->action = store_commands[command].action;
+    const bool has_to = options->action == ACTION_STORE_CONVERT || options->action == ACTION_STORE_REPAIR;
     for (int i = 3; i < argc; i++) {
         bool missing = false;
         const char *config = config_of(argc, argv, &i, &missing);
-        const char *to = config == NULL && options->action == ACTION_STORE_CONVERT
-                             ? value_of("--to", argc, argv, &i, &missing)
-                             : NULL;
+        const char *to = config == NULL && has_to ? value_of("--to", argc, argv, &i, &missing) : NULL;
         if (missing)
             return error_set(err, STATUS_INVALID, "%s needs a value", argv[i]);
         if (config != NULL)

@@ -12,7 +12,8 @@ enum action {
     ACTION_STORE_CHECK,
     ACTION_PRINT,
     ACTION_STORE_CONVERT,
-    ACTION_STORE_DUMP
+    ACTION_STORE_DUMP,
+    ACTION_STORE_REPAIR
 };
 
 enum { OPTION_OVERRIDES_MAX = 8 };
@@ -21,7 +22,7 @@ struct options {
     enum action action;
     const char *config_file; /* NULL: not given */
     const char *path;        /* STORE_CHECK: a data directory or a snapshot; other STORE_*: a data directory, or NULL */
-    const char *to;          /* STORE_CONVERT: the new backend */
+    const char *to;          /* STORE_CONVERT: the new backend; STORE_REPAIR: the new data directory */
     const char *print;       /* PRINT: key of an executor's option */
     struct config_override overrides[OPTION_OVERRIDES_MAX];
     uint32_t override_count;

@@ -14,18 +14,16 @@
 #include "daemon/plugins.h"
 #include "run/local_store.h"
 
-/* The node could not open files of another user. */
-static enum status check_owner(const char *data_dir, struct error *err)
+enum status store_owner_check(const char *data_dir, const char *command, struct error *err)
 {
     struct stat about;
     if (stat(data_dir, &about) != 0)
         return error_set_errno(err, STATUS_IO, errno, "open %s", data_dir);
-    return about.st_uid == geteuid()
-               ? STATUS_OK
-               : error_set(
-                     err, STATUS_INVALID,
-                     "%s belongs to another user; convert as that user: runuser -u chronos -- chronos store convert",
-                     data_dir);
+    if (about.st_uid == geteuid())
+        return STATUS_OK;
+    return error_set(err, STATUS_INVALID,
+                     "%s belongs to another user; %s as that user: runuser -u chronos -- chronos store %s", data_dir,
+                     command, command);
 }
 
 static enum status find_backend(const struct config *config, const struct plugins *plugins, const char *id,
@@ -54,7 +52,7 @@ static enum status convert(const struct config *config, const struct plugins *pl
         .clock = &clock_system,
         .local_tables = local_open_tables,
     };
-    enum status status = check_owner(config->cluster.data_dir, err);
+    enum status status = store_owner_check(config->cluster.data_dir, "convert", err);
     if (status == STATUS_OK)
         status = find_backend(config, plugins, to, &converting.to, err);
     return status == STATUS_OK ? store_convert(&converting, ret, err) : status;

@@ -8,9 +8,9 @@
 #include "raft/raft.h"
 
 /* How to repair a damaged log or state; ends an error message. */
-#define LOG_MEND                                                                                                             \
-    "with several nodes, move the data of this one away and start it: its log says how it joins again; with one node, move "  \
-    "log, local and state-* away, and start it with --restore-snapshot and a backup, or the newest file in snapshots"
+#define LOG_MEND                                                                                                       \
+    "with several nodes, move the data of this one away and start it: its log says how it joins again; with one "      \
+    "node, run `chronos store repair` (docs/troubleshooting.md#damaged-data)"
 
 enum log_entry_type {
     LOG_ENTRY_NORMAL = RAFT_ENTRY_NORMAL, /* a command for the state machine */

@@ -74,3 +74,10 @@ size_t record_find_synced(struct bytes data, uint64_t node, uint64_t number)
     }
     return data.size;
 }
+
+bool record_may_follow(struct bytes data, const struct record *before)
+{
+    const uint8_t *at = data.data;
+    return data.size < RECORD_HEADER_SIZE || load_le64(at + AT_NUMBER) == before->number + 1 ||
+           load_le32(at + AT_PREVIOUS) == before->checksum;
+}

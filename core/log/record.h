@@ -34,5 +34,7 @@ must_use bool record_read(struct bytes data, struct record *ret);
 /* Offset of a later record of this node (0: of any) which says that record `number` was durable; data.size: there is
  * none. */
 size_t record_find_synced(struct bytes data, uint64_t node, uint64_t number);
+/* The front of `data` may be a damaged record that follows `before`, or it is too short to tell. */
+bool record_may_follow(struct bytes data, const struct record *before);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/limits.h"
 #include "log/format.h"
+#include "log/store_internal.h"
 
 enum { BATCH_ENTRIES = 4096, BATCH_BYTES = 8 << 20 };
 
@@ -140,6 +141,81 @@ enum status released_log_copy(struct store *store, struct log_store *to, struct 
     status = c.batch != NULL ? copy(&c, err) : error_set(err, STATUS_NO_MEMORY, "out of memory");
     free(c.batch);
     buffer_deinit(&c.bytes);
+    store_abort(&c.txn);
+    return status;
+}
+
+/* --- for a repair --- */
+
+struct exporting {
+    struct segment segment;
+    struct record record; /* the newest one */
+    struct buffer body, out;
+};
+
+static enum status export_record(struct exporting *e, enum record_type type, struct error *err)
+{
+    e->record.number++;
+    e->record.type = type;
+    e->record.body = buffer_bytes(&e->body);
+    buffer_clear(&e->out);
+    e->record.previous = record_append(&e->out, &e->record);
+    if (e->body.failed != STATUS_OK || e->out.failed != STATUS_OK)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    buffer_clear(&e->body);
+    return segment_append(&e->segment, buffer_bytes(&e->out), false, err);
+}
+
+/* The directory has format 1, so a row that seems to be newer is damaged: its record stays empty. */
+static enum status export_entry(struct exporting *e, struct bytes key, struct bytes row, struct error *err)
+{
+    struct log_entry entry;
+    struct log_position at;
+    if (key.size == 8 && log_entry_decode(load_be64(key.data), row, &entry, &at, err) == STATUS_OK) {
+        put_u64(&e->body, entry.index);
+        buffer_append(&e->body, row.data, row.size);
+    }
+    return export_record(e, RECORD_ENTRY, err);
+}
+
+static enum status export_rows(struct copying *c, struct exporting *e, struct error *err)
+{
+    struct store_cursor cursor = {0};
+    struct bytes key, row, none = {NULL, 0};
+    if (read_hard_state(c, err) == STATUS_OK)
+        hard_body_encode(&c->hard, false, &e->body);
+    e->record.node = c->hard.node != 0 ? c->hard.node : 1;
+    enum status status = export_record(e, RECORD_BEGIN, err);
+    if (status == STATUS_OK)
+        status = store_cursor_open(&c->txn, c->entries, &cursor, err);
+    while (status == STATUS_OK) {
+        status = store_cursor_move(&cursor, CHRONOS_CURSOR_NEXT, none, &key, &row, err);
+        if (status == STATUS_OK)
+            status = export_entry(e, key, row, err);
+    }
+    store_cursor_close(&cursor);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status released_log_export(struct store *store, const char *directory, struct error *err)
+{
+    static const char zeros[RECORD_HEADER_SIZE];
+    struct copying c = {.to = NULL};
+    struct exporting e = {.segment = {.fd = -1}};
+    enum status status = begin(&c, store, err);
+    if (status != STATUS_OK)
+        return status;
+    buffer_init(&e.body, 2 * ENTRY_SIZE_MAX);
+    buffer_init(&e.out, 2 * ENTRY_SIZE_MAX);
+    status = segment_create(directory, 1, &e.segment, err);
+    e.segment.filled = UINT64_MAX; /* zeros behind a record would say that the log ends there */
+    if (status == STATUS_OK)
+        status = export_rows(&c, &e, err);
+    if (status == STATUS_OK)
+        status = segment_append(&e.segment, (struct bytes){zeros, sizeof zeros}, false, err);
+    segment_close(&e.segment);
+    buffer_deinit(&e.body);
+    buffer_deinit(&e.out);
     store_abort(&c.txn);
     return status;
 }

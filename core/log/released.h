@@ -14,4 +14,8 @@ must_use enum status released_log_copy(struct store *store, struct log_store *to
 must_use enum status released_log_check(struct store *store, uint64_t index, struct log_hard_state *ret,
                                         struct log_position *ret_last, struct log_position *ret_at, struct error *err);
 
+/* Writes the rows as records of a file in `directory`, damaged ones too, for log_salvage_read. After an error the file
+ * has the rows before it, and no end. */
+must_use enum status released_log_export(struct store *store, const char *directory, struct error *err);
+
 #endif

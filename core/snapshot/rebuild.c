@@ -139,6 +139,14 @@ static enum status rebuild(const struct rebuild_config *config, struct log *log,
 
 /* --- writing --- */
 
+static enum status refuse_empty_log(const char *data_dir, struct error *err)
+{
+    return error_set(err, STATUS_CONFLICT,
+                     "there is a state in %s, but its log is empty: is the disk of storage.log_dir mounted? If the "
+                     "log is lost: " LOG_MEND,
+                     data_dir);
+}
+
 /* Log and state must have the same history. */
 static enum status compare(const struct rebuild_config *config, struct log *log, const struct state *state,
                            struct error *err)
@@ -148,10 +156,7 @@ static enum status compare(const struct rebuild_config *config, struct log *log,
     const struct log_position *last = log_last(log);
     struct log_position at = {0};
     if (last->index == 0 && applied.index > 0)
-        return error_set(err, STATUS_CONFLICT,
-                         "there is a state in %s, but its log is empty: is the disk of storage.log_dir mounted? If the "
-                         "log is lost: " LOG_MEND,
-                         data_dir);
+        return refuse_empty_log(data_dir, err);
     if (applied.index > last->index)
         return error_set(err, STATUS_CORRUPT,
                          "the state in %s is ahead of the log (entry %" PRIu64 ", the log ends at %" PRIu64
@@ -301,10 +306,22 @@ static enum status open_or_rebuild(const struct rebuild_config *config, struct l
     return status;
 }
 
+/* A new log names state-1. If the lost one named another, the node would begin empty and delete that state. */
+static enum status look_for_orphan(const char *data_dir, const struct log *log, struct error *err)
+{
+    char path[DATA_DIR_PATH_SIZE];
+    enum status status = state_store_path(data_dir, log_hard(log)->live, path, sizeof path, err);
+    if (status != STATUS_OK || log_last(log)->index > 0 || access(path, F_OK) == 0 || state_store_newest(data_dir) == 0)
+        return status;
+    return refuse_empty_log(data_dir, err);
+}
+
 enum status rebuild_open(const struct rebuild_config *config, struct log *log, struct applier **ret, struct error *err)
 {
     struct applier *applier = NULL;
-    enum status status = open_or_rebuild(config, log, &applier, err);
+    enum status status = look_for_orphan(config->data_dir->path, log, err);
+    if (status == STATUS_OK)
+        status = open_or_rebuild(config, log, &applier, err);
     if (status == STATUS_OK)
         status = compare(config, log, applier_state(applier), err);
     if (status == STATUS_OK)

@@ -12,6 +12,7 @@
 #include "base/data_dir.h"
 #include "base/file.h"
 #include "cluster/store_check.h"
+#include "cluster/store_repair.h"
 #include "log/store.h"
 #include "released.h"
 
@@ -231,6 +232,48 @@ static void test_a_damaged_entry(void **state)
     expect_refusal(&places->data, STATUS_CORRUPT, "log entry 4 ");
 }
 
+static void count_damage(void *arg, const char *problem)
+{
+    uint32_t *count = arg;
+    (void)problem;
+    (*count)++;
+}
+
+/* The state lacks the last two entries. */
+static void expect_repaired(struct places *places, uint64_t damaged, uint64_t saved)
+{
+    const struct store_repair_config config = {
+        .from = {.data_dir = places->data_dir, .backend = backend_of(backend), .clock = &clock_system},
+        .to = places->log_dir,
+        .node_id = "unused"};
+    struct store_repaired repaired;
+    uint32_t notes = 0;
+    released_write(&places->data);
+    released_damage_entry(&places->data, damaged);
+    OK(store_repair(&config, count_damage, &notes, &repaired, &failure));
+    assert_int_equal(notes, 1);
+    assert_int_equal(repaired.index, saved);
+    assert_int_equal(repaired.lost_until, LAST);
+    assert_int_equal(repaired.is_restored, saved < LAST);
+    assert_int_equal(data_dir_format(places->data_dir), 1);
+    assert_int_equal(data_dir_age(places->log_dir), DATA_DIR_FIRST);
+    struct node *node = node_new(backend, places->log_dir);
+    node_start(node);
+    for (uint64_t n = 0; n < JOBS; n++)
+        assert_int_equal(node_has_job(node, n), n + 2 <= saved);
+    node_free(node);
+}
+
+static void test_the_repair_of_an_old_entry(void **state)
+{
+    expect_repaired(*state, 4, LAST);
+}
+
+static void test_the_repair_of_an_entry_after_the_state(void **state)
+{
+    expect_repaired(*state, LAST - 1, LAST - 2);
+}
+
 static void test_a_log_that_is_missing(void **state)
 {
     struct places *places = *state;
@@ -351,6 +394,8 @@ int main(void)
         TEST(test_the_log_of_another_node),
         TEST(test_the_hard_state),
         TEST(test_a_damaged_entry),
+        TEST(test_the_repair_of_an_old_entry),
+        TEST(test_the_repair_of_an_entry_after_the_state),
         TEST(test_a_log_that_is_missing),
         TEST(test_a_marker_that_is_missing),
         TEST(test_a_full_disk),

@@ -1,0 +1,10 @@
+/* `chronos store repair`: prints what is damaged, saved and lost, and the next steps. */
+#ifndef CHRONOS_DAEMON_STORE_REPAIR_COMMAND_H
+#define CHRONOS_DAEMON_STORE_REPAIR_COMMAND_H
+
+#include "config/config.h"
+
+/* False: there is no new data directory; `report` has got the reason. */
+bool store_repair_directory(const struct config *config, const char *to, config_report report);
+
+#endif
