@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,10 +12,11 @@
 #include "applier/state_mark.h"
 #include "applier/state_store.h"
 #include "base/file.h"
+#include "base/logging.h"
 #include "log/log.h"
 #include "state/tables.h"
 
-enum { NAME_SIZE = 128, LOCAL_READERS = 4, COMMIT_BYTES = 8 << 20 };
+enum { NAME_SIZE = 128, LOCAL_READERS = 4, COMMIT_BYTES = 8 << 20, SHRINK_BYTES_MIN = 1 << 20 };
 
 /* One store and its copy. */
 struct converting {
@@ -99,14 +101,24 @@ static enum status put_row(struct converting *c, uint32_t table, struct bytes ke
     return status == STATUS_OK && c->unwritten >= COMMIT_BYTES ? commit(c, err) : status;
 }
 
+static enum status next_row(const struct converting *c, uint32_t table, struct store_cursor *cursor,
+                            struct bytes *ret_key, struct bytes *ret_row, struct error *err)
+{
+    const struct store_convert_config *config = c->config;
+    enum status status;
+    do
+        status = store_cursor_move(cursor, CHRONOS_CURSOR_NEXT, (struct bytes){NULL, 0}, ret_key, ret_row, err);
+    while (status == STATUS_OK && config->keeps != NULL && !config->keeps(config->keeps_arg, table, *ret_key));
+    return status;
+}
+
 static enum status copy_table(struct converting *c, uint32_t table, struct error *err)
 {
-    const struct bytes none = {NULL, 0};
     struct store_cursor cursor = {0};
     struct bytes key, row;
     enum status status = store_cursor_open(&c->read, c->tables[table], &cursor, err);
     while (status == STATUS_OK) {
-        status = store_cursor_move(&cursor, CHRONOS_CURSOR_NEXT, none, &key, &row, err);
+        status = next_row(c, table, &cursor, &key, &row, err);
         if (status == STATUS_OK)
             status = put_row(c, table, key, row, err);
         else if (status == STATUS_NOT_FOUND)
@@ -136,13 +148,13 @@ static bool is_same(struct bytes a, struct bytes b)
     return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
 }
 
-static enum status compare_rows(struct store_cursor *cursor, struct store_cursor *copied, uint64_t *rows,
-                                struct error *err)
+static enum status compare_rows(const struct converting *c, uint32_t table, struct store_cursor *cursor,
+                                struct store_cursor *copied, uint64_t *rows, struct error *err)
 {
     const struct bytes none = {NULL, 0};
     struct bytes key, row, copied_key, copied_row;
     for (;;) {
-        enum status status = store_cursor_move(cursor, CHRONOS_CURSOR_NEXT, none, &key, &row, err);
+        enum status status = next_row(c, table, cursor, &key, &row, err);
         if (status != STATUS_OK && status != STATUS_NOT_FOUND)
             return status;
         enum status second = store_cursor_move(copied, CHRONOS_CURSOR_NEXT, none, &copied_key, &copied_row, err);
@@ -164,7 +176,7 @@ static enum status compare_table(struct converting *c, struct store_txn *copy, u
     if (status == STATUS_OK)
         status = store_cursor_open(copy, c->copy_tables[table], &copied, err);
     if (status == STATUS_OK)
-        status = compare_rows(&cursor, &copied, rows, err);
+        status = compare_rows(c, table, &cursor, &copied, rows, err);
     store_cursor_close(&copied);
     store_cursor_close(&cursor);
     return status;
@@ -203,15 +215,15 @@ static enum status convert_open(struct converting *c, struct error *err)
     return status;
 }
 
-static enum status convert_one(const struct store_convert_config *config, const char *name, bool is_state,
+static enum status convert_one(const struct store_convert_config *config, const char *name, const char *ending,
                                struct store_converted *done, struct error *err)
 {
-    struct converting c = {.config = config, .is_state = is_state, .done = *done};
+    struct converting c = {.config = config, .is_state = strcmp(name, "local") != 0, .done = *done};
     (void)snprintf(c.name, sizeof c.name, "%s", name); /* a short name */
     enum status status = path_join(c.path, sizeof c.path, config->data_dir, name, err);
     if (status != STATUS_OK || !exists(c.path))
         return status; /* the node makes it when it needs it */
-    status = path_with(config->data_dir, name, config->to->id, c.copy_path, err);
+    status = path_with(config->data_dir, name, ending, c.copy_path, err);
     if (status == STATUS_OK)
         status = directory_remove(c.copy_path, err); /* left by an earlier try */
     if (status == STATUS_OK)
@@ -308,9 +320,9 @@ static enum status convert_all(const struct store_convert_config *config, struct
     char state[NAME_SIZE];
     enum status status = find_state(config, state, err);
     if (status == STATUS_OK)
-        status = convert_one(config, state, true, done, err);
+        status = convert_one(config, state, config->to->id, done, err);
     if (status == STATUS_OK)
-        status = convert_one(config, "local", false, done, err);
+        status = convert_one(config, "local", config->to->id, done, err);
     if (status == STATUS_OK)
         status = remove_old(config->data_dir, state, err);
     if (status == STATUS_OK)
@@ -341,4 +353,50 @@ enum status store_convert(const struct store_convert_config *config, struct stor
     data_dir_close(&log_dir);
     data_dir_close(&data);
     return status;
+}
+
+/* --- shrinking --- */
+
+static const char shrunk[] = "shrunk"; /* no backend, so that store_convert_end leaves an incomplete copy alone */
+
+bool store_shrink_begin(const char *data_dir, const char *name, int64_t min_free_bytes)
+{
+    char path[DATA_DIR_PATH_SIZE];
+    struct error err;
+    if (path_with(data_dir, name, shrunk, path, &err) != STATUS_OK || directory_remove(path, &err) != STATUS_OK ||
+        path_join(path, sizeof path, data_dir, name, &err) != STATUS_OK)
+        return false;
+    const int64_t free_bytes = disk_free_bytes(data_dir);
+    return free_bytes >= 0 && free_bytes < min_free_bytes && directory_bytes(path) >= SHRINK_BYTES_MIN;
+}
+
+/* In one step, so that a crash leaves one of the two under the name. */
+static enum status exchange(const char *data_dir, const char *path, const char *copy, struct error *err)
+{
+    if (renameat2(AT_FDCWD, copy, AT_FDCWD, path, RENAME_EXCHANGE) != 0)
+        return error_set_errno(err, STATUS_IO, errno, "exchange %s and %s", copy, path);
+    return directory_sync(data_dir, err);
+}
+
+void store_shrink(const struct store_convert_config *config, const char *name)
+{
+    char path[DATA_DIR_PATH_SIZE], copy[DATA_DIR_PATH_SIZE];
+    struct store_convert_config same = *config;
+    struct store_converted done = {.rows = 0};
+    struct error err;
+    same.to = config->from;
+    same.to_options = config->from_options;
+    if (path_join(path, sizeof path, config->data_dir, name, &err) != STATUS_OK ||
+        path_with(config->data_dir, name, shrunk, copy, &err) != STATUS_OK)
+        return; /* store_shrink_begin has made both */
+    const uint64_t before = directory_bytes(path);
+    enum status status = convert_one(&same, name, shrunk, &done, &err);
+    if (status == STATUS_OK && directory_bytes(copy) < before)
+        status = exchange(config->data_dir, path, copy, &err);
+    if (status == STATUS_OK)
+        LOG_INFO("disk low: compacted a store", LOG_STRING("directory", path), LOG_U64("bytes_before", before),
+                 LOG_U64("bytes", directory_bytes(path)));
+    else
+        LOG_WARN("disk low: cannot compact a store", LOG_STRING("directory", path), LOG_ERROR_FIELD(&err));
+    (void)!directory_remove(copy, &err); /* or the next start does */
 }

@@ -21,6 +21,9 @@ struct store_convert_config {
     const cJSON *from_options, *to_options; /* NULL: {} */
     const struct clock *clock;
     store_open_tables local_tables; /* opens, or creates, the tables of `local` */
+    /* Whether the copy gets a row; `table` counts from 0. NULL: it gets all. */
+    bool (*keeps)(void *arg, uint32_t table, struct bytes key);
+    void *keeps_arg;
 };
 
 struct store_converted {
@@ -33,5 +36,13 @@ must_use enum status store_convert(const struct store_convert_config *config, st
 /* Completes an interrupted conversion whose marker already names `backend`. Without such a conversion it does nothing.
  */
 must_use enum status store_convert_end(const char *data_dir, const char *backend, struct error *err);
+
+/* --- at a start: `name` is a closed store, "local" or "state-<n>". Both block --- */
+
+/* Removes what an interrupted store_shrink has left. True: the disk is low, and the store is large enough to matter. */
+bool store_shrink_begin(const char *data_dir, const char *name, int64_t min_free_bytes);
+/* Replaces the store by a copy in the backend `from`, which has no free pages. Logs the result. If the disk has no room
+ * for the copy, the store stays as it is. */
+void store_shrink(const struct store_convert_config *config, const char *name);
 
 #endif

@@ -1,3 +1,7 @@
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/data_dir_reserve.h"
 #include "base/file.h"
 #include "base/logging.h"
 #include "applier/state_mark.h"
@@ -19,7 +23,9 @@ static enum status open_log(const struct cluster_config *config, struct cluster_
     struct log_config log = {.clock = config->clock,
                              .directory = stores->dirs.log_path,
                              .is_settled = !state_mark_is_there(stores->dirs.data.path),
-                             .state_directory = stores->dirs.data.path};
+                             .state_directory = stores->dirs.data.path,
+                             .own_directory = config->log_dir,
+                             .min_free_bytes = config->min_free_bytes};
     return log_open(&log, &stores->log, err);
 }
 
@@ -34,6 +40,26 @@ static enum status restore(const struct cluster_config *config, struct cluster_s
                                      .told = config->rebuilding,
                                      .told_arg = config->rebuilding_arg};
     return restore_run(&restore, &stores->dirs, err);
+}
+
+/* Only a state that was closed cleanly: another one may not be readable. */
+static void shrink_state(const struct cluster_config *config, const struct log *log)
+{
+    const struct store_convert_config stores = {.data_dir = config->data_dir,
+                                                .from = config->backend,
+                                                .from_options = config->backend_options,
+                                                .clock = config->clock};
+    char name[32];
+    (void)snprintf(name, sizeof name, "state-%" PRIu64, log_hard(log)->live); /* always fits */
+    if (store_shrink_begin(config->data_dir, name, config->min_free_bytes) && !state_mark_is_there(config->data_dir))
+        store_shrink(&stores, name);
+}
+
+static void spend_reserves(const struct cluster_config *config)
+{
+    if (config->log_dir != NULL)
+        reserve_spend(config->log_dir, config->min_free_bytes);
+    reserve_spend(config->data_dir, config->min_free_bytes);
 }
 
 enum status cluster_move_aside(const struct cluster_config *config, const char *reason, struct error *err)
@@ -57,6 +83,8 @@ enum status cluster_stores_open(const struct cluster_config *config, struct clus
                                            .told = config->rebuilding,
                                            .told_arg = config->rebuilding_arg};
     if (status == STATUS_OK)
+        spend_reserves(config);
+    if (status == STATUS_OK)
         status = store_repair_check(stores.dirs.data.path, err);
     if (status == STATUS_OK)
         status = store_convert_end(stores.dirs.data.path, config->backend->id, err);
@@ -68,6 +96,8 @@ enum status cluster_stores_open(const struct cluster_config *config, struct clus
         status = open_log(config, &stores, err);
     if (status == STATUS_OK)
         status = restore_check(&stores.dirs, stores.log, err);
+    if (status == STATUS_OK)
+        shrink_state(config, stores.log);
     if (status == STATUS_OK)
         status = rebuild_open(&rebuild, stores.log, &stores.applier, err);
     if (status == STATUS_OK)

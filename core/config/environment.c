@@ -37,9 +37,9 @@ static bool is_service_link(const char *name, const char *value)
 /* Variables that an executor sets for a run (run/params.c), because a job may call `chronos config validate`. */
 static bool is_of_a_run(const char *name)
 {
-    static const char *const names[] = {"CHRONOS_JOB_ID",         "CHRONOS_JOB_NAME", "CHRONOS_EXECUTION_ID",
-                                        "CHRONOS_SCHEDULED_TIME", "CHRONOS_ATTEMPT",  "CHRONOS_IDEMPOTENCY_KEY",
-                                        "CHRONOS_NODE_ID"};
+    static const char *const names[] = {"CHRONOS_JOB_ID",         "CHRONOS_JOB_NAME",      "CHRONOS_EXECUTION_ID",
+                                        "CHRONOS_SCHEDULED_TIME", "CHRONOS_ATTEMPT",       "CHRONOS_IDEMPOTENCY_KEY",
+                                        "CHRONOS_NODE_ID",        "CHRONOS_FENCING_NUMBER"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcmp(name, names[i]) == 0)
             return true;

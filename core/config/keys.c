@@ -115,8 +115,8 @@ const struct config_key config_keys[] = {
      AT(cluster_raft.snapshot_interval_ms),
      .minimum = 1 * MINUTES,
      .maximum = 365 * DAYS,
-     .help = "Time after which a node writes a snapshot if anything has changed. The first interval begins when the "
-             "data directory is created."},
+     .help = "Time after which a node writes a snapshot if anything has changed. The first one comes after 5 minutes, "
+             "and so does the next while the newest has less than half of all log entries."},
     {.path = "cluster.raft.retain_snapshots",
      .type = &config_type_integer,
      AT(cluster_raft.retain_snapshots),
@@ -252,7 +252,8 @@ const struct config_key config_keys[] = {
      AT(storage.min_free_bytes),
      .minimum = 0,
      .maximum = 1024 * TIB,
-     .help = "Free disk space below which the node refuses changes with status 503."},
+     .help = "Free disk space below which the node refuses changes with status 503, and frees what it can. "
+             "It reserves a quarter of this, at most 64 MiB, for a full disk."},
     {.path = "storage.execution_retention",
      .type = &config_type_duration,
      AT(storage.execution_retention_ms),

@@ -170,7 +170,8 @@ enum status consensus_take_snapshot(struct consensus *consensus, struct waiter w
 /* Whether the node may start a snapshot by itself. */
 static bool may_take(const struct consensus *consensus)
 {
-    return snapshots_is_idle(consensus->snapshots) && consensus->disk == DISK_OK && !install_is_under_way(consensus);
+    return snapshots_is_idle(consensus->snapshots) && snapshots_has_room(consensus->snapshots) &&
+           !install_is_under_way(consensus);
 }
 
 void install_take_for_peer(struct consensus *consensus)

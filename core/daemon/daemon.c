@@ -29,6 +29,7 @@
 #include "daemon/starting.h"
 #include "daemon/shutdown_handover.h"
 #include "daemon/startup_checks.h"
+#include "daemon/store_shrink.h"
 #include "daemon/zone_watch.h"
 #include "http/http.h"
 #include "run/crash_notes.h"
@@ -632,6 +633,7 @@ static enum status open_runner(struct node *node, struct error *err)
         .keys = node->keys,
         .public_url = config_public_url(config),
     };
+    store_shrink_output(config, node->plugins.backend, node->clock, cluster_state(node->cluster));
     crash_notes_open(config->cluster.data_dir);
     enum status status = runner_new(&runner, &node->runner, err);
     if (status == STATUS_OK)

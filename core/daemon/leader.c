@@ -104,8 +104,9 @@ static void on_outcome(void *arg, uint64_t token, const struct outcome *outcome)
 static bool propose(struct leader *leader, const struct scheduler_command *command)
 {
     struct error err;
-    enum status status = cluster_propose(leader->cluster, PROPOSE_DECISION, command->command,
-                                         (struct waiter){on_outcome, leader, command->token}, &err);
+    const bool frees_space = command_type_of(command->command) == COMMAND_SWEEP; /* so also on a critical disk */
+    enum status status = cluster_propose(leader->cluster, frees_space ? PROPOSE_REPORT : PROPOSE_DECISION,
+                                         command->command, (struct waiter){on_outcome, leader, command->token}, &err);
     if (status == STATUS_OK)
         return true;
     LOG_DEBUG("decision not taken", LOG_ERROR_FIELD(&err));

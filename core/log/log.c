@@ -125,6 +125,8 @@ enum status log_start(struct log *log, void (*notify)(void *arg), void *arg, str
     struct log_writer_config writer = {.log = log->entries,
                                        .clock = log->config.clock,
                                        .directories = {log->directory, log->state_directory},
+                                       .own_directory = log->config.own_directory,
+                                       .min_free_bytes = log->config.min_free_bytes,
                                        .notify = notify,
                                        .notify_arg = arg};
     return log_writer_start(&writer, &log->writer, err);
@@ -168,7 +170,7 @@ void log_cut(struct log *log, uint64_t kept, uint64_t upto)
 
 void log_stats(const struct log *log, struct log_stats *ret)
 {
-    *ret = (struct log_stats){.disk_free_bytes = -1};
+    *ret = (struct log_stats){.disk_free_bytes = -1, .state_disk_free_bytes = -1};
     if (log->writer != NULL)
         log_writer_stats_get(log->writer, ret);
 }

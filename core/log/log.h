@@ -17,6 +17,8 @@ struct log_config {
     const char *directory;
     bool is_settled;             /* the last process has closed the log: reads need not wait for the disk */
     const char *state_directory; /* its file system is watched too; NULL: the log will not be started */
+    const char *own_directory;   /* storage.log_dir, borrowed; NULL: none. It and state_directory have a reserve */
+    int64_t min_free_bytes;      /* below this, the log keeps no entries that a snapshot has */
 };
 
 /* Reads and verifies every entry; CORRUPT names the damaged one. In an empty directory it creates an empty log with
@@ -80,6 +82,10 @@ struct log_stats {
     bool out_of_space;       /* a batch waits for disk space */
     uint64_t first_index, last_index, commits, entries, commit_ns;
     uint64_t cut_wanted; /* the log is long enough to be cut up to this index; 0: it is not */
+    /* The log's disk is low, and a snapshot of at least this entry would let the log free these bytes; otherwise 0. */
+    uint64_t reclaim_index, reclaim_bytes;
+    bool is_state_disk_low;
+    int64_t state_disk_free_bytes; /* -1: unknown */
     int64_t log_bytes;
     uint64_t log_offset; /* bytes of all entries ever appended */
 };

@@ -156,6 +156,15 @@ void segment_retire(const char *directory, struct segment *segment)
         (void)unlink(path);
 }
 
+void segment_remove_unused(const char *directory, uint64_t next)
+{
+    char path[DATA_DIR_PATH_SIZE];
+    spare_path(directory, path);
+    (void)unlink(path); /* both are usually missing */
+    segment_path(directory, next, path);
+    (void)unlink(path);
+}
+
 /* --- writing --- */
 
 static enum status write_all(const struct segment *segment, struct iovec *parts, int count, uint64_t at,

@@ -39,6 +39,8 @@ void segment_unmap(struct bytes data);
 void segment_close(struct segment *segment);
 /* Closes and deletes the file, or keeps it for segment_create. */
 void segment_retire(const char *directory, struct segment *segment);
+/* Deletes the file that segment_retire has kept, and file `next`, which has no records yet. */
+void segment_remove_unused(const char *directory, uint64_t next);
 void segment_path(const char *directory, uint64_t number, char ret[DATA_DIR_PATH_SIZE]);
 
 #endif

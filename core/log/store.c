@@ -13,9 +13,10 @@
 enum {
     FILE_ENTRIES_MAX = 64 << 10, /* so that a log of small entries can be cut, too */
     OUT_MAX = 64 << 20,
-    BUSY_BYTES = 4 << 20, /* a log with a file of this size is written much: the next file is made ahead */
-    GROW_BYTES = 1 << 20, /* a busy log does not grow a file that has less left, if the next one is ready */
-    OUT_KEPT = 1 << 20,   /* memory that stays between writes */
+    BUSY_BYTES = 4 << 20,  /* a log with a file of this size is written much: the next file is made ahead */
+    GROW_BYTES = 1 << 20,  /* a busy log does not grow a file that has less left, if the next one is ready */
+    TIGHT_BYTES = 1 << 20, /* of a file on a low disk */
+    OUT_KEPT = 1 << 20,    /* memory that stays between writes */
 };
 
 /* --- hard state --- */
@@ -588,4 +589,25 @@ void log_store_cut(struct log_store *log, uint64_t upto)
     terms_drop_until(&log->terms, after, log->last.index);
     memmove(log->places, log->places + (after - before), (log->last.index - after) * sizeof *log->places);
     files_retire(log, 0, gone);
+}
+
+static enum status roll(struct log_store *log, struct error *err)
+{
+    struct writing w = begin_write(log);
+    enum status status = begin_file(&w, &log->hard, RECORD_BEGIN, err);
+    return status == STATUS_OK ? write_out(&w, true, err) : status;
+}
+
+enum status log_store_tighten(struct log_store *log, uint64_t *ret_index, uint64_t *ret_bytes, struct error *err)
+{
+    next_file_cancel(log->next);
+    log->next = NULL;
+    segment_remove_unused(log->directory, newest_file(log)->segment.number + 1);
+    const struct log_file *file = newest_file(log);
+    const bool is_large = file->segment.filled > TIGHT_BYTES && log->last.index > file->start.index;
+    enum status status = is_large ? roll(log, err) : STATUS_OK;
+    file = newest_file(log);
+    *ret_index = file->start.index > log->hard.base.index ? file->start.index : 0;
+    *ret_bytes = log_store_bytes(log) - file->segment.filled;
+    return status;
 }

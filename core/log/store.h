@@ -59,5 +59,9 @@ must_use enum status log_store_position(struct log_store *log, uint64_t index, s
 must_use enum status log_store_cut_target(struct log_store *log, uint64_t kept, uint64_t *ret, struct error *err);
 /* Deletes the files that have no entry after `upto`. */
 void log_store_cut(struct log_store *log, uint64_t upto);
+/* For a low disk: deletes the files that wait to be used, and begins a new file if the newest one is large, so that a
+ * cut can delete it. A cut up to *ret_index frees *ret_bytes. Errors as in log_store_append. */
+must_use enum status log_store_tighten(struct log_store *log, uint64_t *ret_index, uint64_t *ret_bytes,
+                                       struct error *err);
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/data_dir_reserve.h"
 #include "base/fatal.h"
 #include "base/file.h"
 #include "base/limits.h"
@@ -33,6 +34,7 @@ struct log_writer {
     /* Used by the thread only. */
     struct log_entry *entries;
     uint64_t looked_at_ns;
+    bool is_low; /* the disk of the log */
 };
 
 static uint64_t now_ns(const struct log_writer *writer)
@@ -54,6 +56,18 @@ static int64_t least_free(const struct log_writer *writer, const char **ret_dire
     return least;
 }
 
+static bool is_low(const struct log_writer *writer, int64_t free_bytes)
+{
+    return free_bytes >= 0 && free_bytes < writer->config.min_free_bytes;
+}
+
+static void adjust_reserves(const struct log_writer *writer)
+{
+    if (writer->config.own_directory != NULL)
+        reserve_adjust(writer->config.own_directory, writer->config.min_free_bytes);
+    reserve_adjust(writer->config.directories[1], writer->config.min_free_bytes);
+}
+
 static void look_at_disk(struct log_writer *writer)
 {
     const char *directory = writer->config.directories[0];
@@ -61,8 +75,12 @@ static void look_at_disk(struct log_writer *writer)
     if (writer->looked_at_ns != 0 && now - writer->looked_at_ns < (uint64_t)DISK_LOOK_MS * 1000000)
         return;
     writer->looked_at_ns = now;
-    int64_t free_bytes = least_free(writer, &directory);
+    adjust_reserves(writer);
+    int64_t free_bytes = least_free(writer, &directory), of_state = disk_free_bytes(writer->config.directories[1]);
+    writer->is_low = is_low(writer, disk_free_bytes(writer->config.directories[0]));
     wake_lock(&writer->wake);
+    writer->stats.state_disk_free_bytes = of_state;
+    writer->stats.is_state_disk_low = is_low(writer, of_state);
     int64_t before = writer->stats.disk_free_bytes;
     writer->stats.disk_free_bytes = free_bytes;
     writer->stats.disk = directory;
@@ -326,15 +344,36 @@ static void free_fetches(struct log_fetch *fetch)
     }
 }
 
+/* Returns the index up to which a low disk wants the log cut; 0: none. */
+static uint64_t tighten(struct log_writer *writer)
+{
+    struct error err;
+    uint64_t index = 0, bytes = 0;
+    enum status status = writer->is_low ? log_store_tighten(writer->config.log, &index, &bytes, &err) : STATUS_OK;
+    if (status != STATUS_OK && status != STATUS_NO_SPACE)
+        fatal("the log cannot be written", &err);
+    wake_lock(&writer->wake);
+    const bool news = writer->stats.reclaim_index != index;
+    writer->stats.reclaim_index = index;
+    writer->stats.reclaim_bytes = bytes;
+    wake_unlock(&writer->wake);
+    if (news)
+        writer->config.notify(writer->config.notify_arg);
+    return index;
+}
+
 /* Once the log is long enough, asks the loop how far it may be cut: the core may still need some entries. */
 static void want_cut(struct log_writer *writer, uint64_t kept)
 {
     struct log_store *log = writer->config.log;
     const struct log_position *last = log_store_last(log), *base = &log_store_hard(log)->base;
     struct error err;
-    uint64_t target = 0;
-    if (last->index - base->index >= TRAILING_ENTRIES + CUT_SLACK_ENTRIES ||
-        last->offset - base->offset >= (uint64_t)TRAILING_BYTES + CUT_SLACK_BYTES) {
+    uint64_t target = tighten(writer);
+    if (target != 0) {
+        target = target < kept ? target : kept;
+        target = target > base->index ? target : 0;
+    } else if (last->index - base->index >= TRAILING_ENTRIES + CUT_SLACK_ENTRIES ||
+               last->offset - base->offset >= (uint64_t)TRAILING_BYTES + CUT_SLACK_BYTES) {
         if (log_store_cut_target(log, kept, &target, &err) != STATUS_OK)
             fatal("the log cannot be read", &err);
         target = target > base->index ? target : 0;
@@ -409,6 +448,7 @@ enum status log_writer_start(const struct log_writer_config *config, struct log_
     batch_queue_init(&writer->done);
     wake_init(&writer->wake);
     writer->stats.disk = config->directories[0];
+    writer->stats.state_disk_free_bytes = -1;
     writer->stats.disk_free_bytes = least_free(writer, &writer->stats.disk);
     publish_log(writer);
     int failed = pthread_create(&writer->thread, NULL, run, writer);

@@ -17,6 +17,7 @@
 enum {
     SNAPSHOT_CHEAP_BYTES = 64 << 20, /* a state up to this size is written however little log there is */
     LOOK_MS = 10000,
+    EARLY_MS = 5 * 60 * 1000,  /* between the snapshots of a young log */
     RETRY_MS = 10 * 60 * 1000, /* after a failure the node waits this long before it starts one by itself */
 };
 
@@ -94,6 +95,19 @@ static void remove_file(struct snapshots *snapshots, uint64_t index)
         free(request); /* the next start deletes the file */
 }
 
+/* The newest one stays in every case: the state is rebuilt from it. */
+static void prune(struct snapshots *snapshots, uint32_t retain, uint64_t known_index)
+{
+    for (uint32_t i = 0; i + 1 < snapshots->kept_count && snapshots->kept_count > retain;) {
+        if (known_index == snapshots->kept[i].index && snapshots->kept_count <= SNAPSHOTS_KEPT_MAX) {
+            i++; /* it may be on its way to another node */
+            continue;
+        }
+        remove_file(snapshots, snapshots->kept[i].index);
+        forget(snapshots, i);
+    }
+}
+
 void snapshots_keep(struct snapshots *snapshots, const struct raft_snapshot_meta *meta, int64_t created_ms,
                     uint64_t known_index)
 {
@@ -103,14 +117,7 @@ void snapshots_keep(struct snapshots *snapshots, const struct raft_snapshot_meta
     snapshots->kept[snapshots->kept_count++] = (struct snapshot_file){
         .index = meta->last.index, .term = meta->last.term, .size = meta->size, .created_ms = created_ms};
     qsort(snapshots->kept, snapshots->kept_count, sizeof snapshots->kept[0], by_index);
-    for (uint32_t i = 0; i < snapshots->kept_count && snapshots->kept_count > snapshots->config.retain;) {
-        if (known_index == snapshots->kept[i].index && snapshots->kept_count <= SNAPSHOTS_KEPT_MAX) {
-            i++; /* it may be on its way to another node */
-            continue;
-        }
-        remove_file(snapshots, snapshots->kept[i].index);
-        forget(snapshots, i);
-    }
+    prune(snapshots, snapshots->config.retain, known_index);
 }
 
 uint32_t snapshots_list(const struct snapshots *snapshots, struct snapshot_file out[], uint32_t max)
@@ -318,20 +325,35 @@ bool snapshots_is_idle(const struct snapshots *snapshots)
     return snapshots->taking.stage == TAKE_NONE && monotonic_ms(snapshots) >= snapshots->retry_ms;
 }
 
+static struct snapshot_file newest_of(const struct snapshots *snapshots)
+{
+    return snapshots->kept_count > 0 ? snapshots->kept[snapshots->kept_count - 1]
+                                     : (struct snapshot_file){.created_ms = snapshots->made_ms};
+}
+
+bool snapshots_has_room(const struct snapshots *snapshots)
+{
+    struct log_stats log;
+    log_stats(snapshots->config.log, &log);
+    return !log.is_state_disk_low || (uint64_t)log.state_disk_free_bytes > newest_of(snapshots).size;
+}
+
 bool snapshots_is_due(struct snapshots *snapshots, uint64_t applied_index)
 {
     bool is_time = snapshots->is_time;
-    const struct snapshot_file *newest = snapshots->kept_count > 0 ? &snapshots->kept[snapshots->kept_count - 1] : NULL;
+    const struct snapshot_file newest = newest_of(snapshots);
     struct log_stats log;
-    uint64_t newest_index = newest != NULL ? newest->index : 0;
     /* After a crash the state can be behind its snapshot. */
-    uint64_t since = applied_index > newest_index ? applied_index - newest_index : 0;
+    uint64_t since = applied_index > newest.index ? applied_index - newest.index : 0;
     snapshots->is_time = false;
-    if (since == 0 || !is_time)
-        return false;
     log_stats(snapshots->config.log, &log);
-    int64_t since_ms = newest != NULL ? newest->created_ms : snapshots->made_ms;
-    if (wall_ms(snapshots) - since_ms >= snapshots->config.interval_ms)
+    if (log.reclaim_index > newest.index && log.reclaim_index <= applied_index && log.reclaim_bytes > newest.size)
+        return true;
+    if (since == 0 || !is_time || log.is_state_disk_low)
+        return false;
+    /* Early while the snapshot has less than half of all entries: the first one comes soon, and they get rare. */
+    const int64_t age_ms = wall_ms(snapshots) - newest.created_ms;
+    if (age_ms >= snapshots->config.interval_ms || (age_ms >= EARLY_MS && since >= newest.index))
         return true;
     const uint64_t bytes = log.log_offset - snapshots->taken_offset, state = applier_bytes(snapshots->config.applier);
     /* A large state is written only after as much log. So snapshots are a bounded part of all writing, and a rebuild
@@ -342,8 +364,13 @@ bool snapshots_is_due(struct snapshots *snapshots, uint64_t applied_index)
 
 void snapshots_step(struct snapshots *snapshots, const struct snapshot_situation *now)
 {
-    if (!atomic_load(&snapshots->is_stopping))
-        begin(snapshots, now);
+    struct log_stats log;
+    if (atomic_load(&snapshots->is_stopping))
+        return;
+    log_stats(snapshots->config.log, &log);
+    if (log.is_state_disk_low)
+        prune(snapshots, 1, now->known_index);
+    begin(snapshots, now);
 }
 
 static void on_timer(uv_timer_t *timer)

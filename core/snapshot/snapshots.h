@@ -51,7 +51,9 @@ enum { SNAPSHOT_WAITERS_MAX = 64 };
 must_use enum status snapshots_want(struct snapshots *snapshots, struct waiter waiter, uint64_t deadline_ns,
                                     struct error *err);
 bool snapshots_is_idle(const struct snapshots *snapshots); /* the node may start one by itself */
-/* True if enough has changed since the last snapshot. Checks every ten seconds, when called from `look`. */
+bool snapshots_has_room(const struct snapshots *snapshots); /* the disk is not low, or the next one should fit */
+/* True if enough has changed since the last snapshot; checks that every ten seconds, when called from `look`. On a low
+ * disk, true only if the log then frees more than the snapshot takes. */
 bool snapshots_is_due(struct snapshots *snapshots, uint64_t applied_index);
 /* Ends requests that cannot start in time; true while one waits. */
 bool snapshots_expire(struct snapshots *snapshots, uint64_t now_ns);
@@ -64,7 +66,7 @@ struct snapshot_situation {
     uint64_t known_index; /* of the snapshot that the core can send; 0: none */
     bool may_begin;       /* false while a received snapshot replaces the state */
 };
-/* Starts a snapshot if one was requested. */
+/* Starts a snapshot if one was requested. On a low disk, deletes all but the newest one. */
 void snapshots_step(struct snapshots *snapshots, const struct snapshot_situation *now);
 /* The `peer` with which this module calls log_read. The owner passes such results to snapshots_fetched. */
 enum { SNAPSHOT_LOG_READER = 0 };

@@ -85,8 +85,8 @@ class Taking(TestCase):
                 list(pool.map(lambda i: node.create(name=f"job-{i}", **QUIET), range(1000)))
             wait_for(lambda: node.get("/api/v1/cluster/snapshot").json["snapshots"], "a snapshot")
 
-    def test_the_first_one_follows_the_interval(self):
-        for age_s, interval, is_due in ((3000, "1h", False), (70, "1m", True)):
+    def test_the_first_one_comes_after_five_minutes_or_the_interval(self):
+        for age_s, interval, is_due in ((120, "1h", False), (310, "24h", True), (70, "1m", True)):
             with self.subTest(interval=interval), Cluster(size=1) as cluster:
                 node = cluster.nodes[0]
                 write(node, name="x", **QUIET)

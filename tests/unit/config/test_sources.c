@@ -394,9 +394,9 @@ static void test_variables_that_are_not_ours(void **state)
 static void test_variables_of_a_run(void **state)
 {
     (void)state;
-    static const char *const run[] = {
-        "CHRONOS_NODE_ID=a",        "CHRONOS_JOB_ID=job_1", "CHRONOS_ATTEMPT=1",         "CHRONOS_EXECUTION_ID=exec_1",
-        "CHRONOS_SCHEDULED_TIME=x", "CHRONOS_JOB_NAME=x",   "CHRONOS_IDEMPOTENCY_KEY=x", NULL};
+    static const char *const run[] = {"CHRONOS_NODE_ID=a",           "CHRONOS_JOB_ID=job_1",     "CHRONOS_ATTEMPT=1",
+                                      "CHRONOS_EXECUTION_ID=exec_1", "CHRONOS_SCHEDULED_TIME=x", "CHRONOS_JOB_NAME=x",
+                                      "CHRONOS_IDEMPOTENCY_KEY=x",   "CHRONOS_FENCING_NUMBER=1", NULL};
     struct config_sources sources = {.environment = run};
     struct outcome outcome = outcome_of(&sources, NULL, 0);
     assert_int_equal(outcome.status, STATUS_OK);

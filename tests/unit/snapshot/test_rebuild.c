@@ -190,7 +190,7 @@ static void expect_refusal(struct node *node, uint64_t begin)
                    (unsigned long long)begin);
     for (int round = 0; round < 2; round++) { /* a refusal changes nothing */
         assert_int_equal(rebuild_open(&node->config, node->log, &applier, &err), STATUS_CORRUPT);
-        if (strstr(err.message, said) == NULL || strstr(err.message, "--restore-snapshot") == NULL)
+        if (strstr(err.message, said) == NULL || strstr(err.message, "chronos store repair") == NULL)
             fail_msg("%s", err.message);
         assert_null(applier);
         assert_int_equal(log_hard(node->log)->live, live);
