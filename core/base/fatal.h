@@ -7,6 +7,7 @@
 #include "base/error.h"
 
 enum { EXIT_DISK = 74 /* EX_IOERR */, EXIT_DATA = 65 /* EX_DATAERR */ };
+enum { EXIT_DIVERGED = 80 }; /* the node has a committed entry that the leader lacks */
 
 _Noreturn void fatal(const char *what, const struct error *err);
 

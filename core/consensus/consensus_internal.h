@@ -7,6 +7,7 @@
 #include "consensus/contact.h"
 #include "consensus/handover.h"
 #include "consensus/install.h"
+#include "consensus/losses.h"
 #include "consensus/message.h"
 #include "consensus/open_edits.h"
 #include "consensus/proposals.h"
@@ -37,6 +38,7 @@ struct consensus {
     struct snapshots *snapshots;
     struct installing installing;
     struct contact contact;
+    struct losses losses;
     struct message_room room;
     struct buffer wire; /* buffer for an outgoing message */
 

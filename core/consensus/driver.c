@@ -390,14 +390,10 @@ bool consensus_receive(struct consensus *consensus, const struct hello *remote, 
     if (message.to != consensus->node)
         return true; /* addressed to this node before its disk was emptied */
     status = raft_step(consensus->raft, &message, &has_diverged);
-    if (has_diverged && consensus_member(consensus, remote->node) != NULL) {
-        LOG_ERROR(
-            "the logs of two nodes have different committed entries: this node stops to prevent damage",
-            LOG_STRING("other", remote->name), LOG_U64("index", message.log.index), LOG_U64("term", message.term),
-            LOG_HINT(
-                "compare the nodes' data; restore the wrong one, or remove it and let it join again with an empty disk"));
-        abort();
-    }
+    if (has_diverged && consensus_member(consensus, remote->node) != NULL)
+        losses_diverged(consensus, remote->name, message.term);
+    if (message.type == RAFT_HEARTBEAT || message.type == RAFT_HEARTBEAT_RESPONSE)
+        losses_look(consensus);
     if (status == STATUS_INVALID || status == STATUS_CORRUPT) {
         (void)error_set(err, status, "an invalid message of consensus of type %u", message.type);
         return false;

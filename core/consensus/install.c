@@ -107,6 +107,7 @@ void install_begin(struct consensus *consensus, const struct raft_snapshot_meta 
         .node = consensus->node,
         .term = hard->term,
         .vote = hard->vote,
+        .suspect_until = hard->suspect_until,
         .base = {.index = meta->last.index, .term = meta->last.term, .hash = meta->hash},
         .live = applier_live(consensus->config.applier) + 1,
         .conf_index = meta->conf_index,

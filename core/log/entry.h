@@ -38,6 +38,7 @@ struct log_hard_state {
     struct id cluster_id; /* zero: this node does not belong to a cluster yet */
     uint64_t node;        /* this node's raft id; random, new with every empty disk */
     uint64_t term, vote;
+    uint64_t suspect_until;   /* see raft_hard_state */
     struct log_position base; /* the position before the first entry kept; index 0: the log is complete */
     uint64_t live;            /* state-<live> is the state store in use */
     uint64_t conf_index;      /* index of the entry with `conf`; 0: there is none up to `base` */

@@ -4,13 +4,14 @@
 
 #include "base/codec.h"
 
-enum { HARD_FORMAT = 2, ENTRY_FORMAT = 1 };
+/* Only a node that is being repaired writes the newer format, so that older versions can read all other logs. */
+enum { HARD_FORMAT = 2, HARD_FORMAT_SUSPECT = 3, ENTRY_FORMAT = 1 };
 
 static_assert((int)LOG_ENTRY_CONF == 3, "types are on disk");
 
 void log_hard_encode(const struct log_hard_state *hard, struct buffer *out)
 {
-    put_u8(out, HARD_FORMAT);
+    put_u8(out, hard->suspect_until != 0 ? HARD_FORMAT_SUSPECT : HARD_FORMAT);
     buffer_append(out, hard->cluster_id.bytes, sizeof hard->cluster_id.bytes);
     put_u64(out, hard->node);
     put_u64(out, hard->term);
@@ -21,6 +22,8 @@ void log_hard_encode(const struct log_hard_state *hard, struct buffer *out)
     put_u64(out, hard->base.offset);
     put_u64(out, hard->live);
     put_u64(out, hard->conf_index);
+    if (hard->suspect_until != 0)
+        put_u64(out, hard->suspect_until);
     raft_conf_encode(&hard->conf, out);
     put_u32(out, crc32c(0, out->data, out->size));
 }
@@ -30,12 +33,12 @@ enum status log_hard_decode(struct bytes row, struct log_hard_state *ret, struct
     struct reader r = reader_of(row.data, row.size);
     struct log_hard_state hard = {0};
     uint8_t format = take_u8(&r);
-    if (!r.failed && format > HARD_FORMAT)
+    if (!r.failed && format > HARD_FORMAT_SUSPECT)
         return error_set(
             err, STATUS_NOT_IMPLEMENTED,
             "the log was written by a newer version of Chronos (format %u, this one knows %u): install that "
             "version again",
-            format, HARD_FORMAT);
+            format, HARD_FORMAT_SUSPECT);
     if (!r.failed && format == 1)
         return error_set(err, STATUS_NOT_IMPLEMENTED,
                          "the log was written by a development version of Chronos before the "
@@ -50,10 +53,11 @@ enum status log_hard_decode(struct bytes row, struct log_hard_state *ret, struct
     hard.base.offset = take_u64(&r);
     hard.live = take_u64(&r);
     hard.conf_index = take_u64(&r);
+    hard.suspect_until = format == HARD_FORMAT_SUSPECT ? take_u64(&r) : 0;
     struct bytes conf = {r.at, r.failed || r.end - r.at < 4 ? 0 : (size_t)(r.end - r.at) - 4};
     struct reader sum = reader_of(r.at + conf.size, (size_t)(r.end - r.at) - conf.size);
-    if (r.failed || format != HARD_FORMAT || take_u32(&sum) != crc32c(0, row.data, row.size - 4) ||
-        !reader_done(&sum) || raft_conf_decode(conf, &hard.conf) != STATUS_OK)
+    if (r.failed || format < HARD_FORMAT || take_u32(&sum) != crc32c(0, row.data, row.size - 4) || !reader_done(&sum) ||
+        raft_conf_decode(conf, &hard.conf) != STATUS_OK)
         return error_set(err, STATUS_CORRUPT, "the hard state of the log is damaged");
     *ret = hard;
     return STATUS_OK;

@@ -521,7 +521,7 @@ enum status log_store_boot(struct log_store *log, uint64_t applied, struct raft_
     if (status != STATUS_OK)
         return status;
     *ret = (struct raft_boot){
-        .hard = {log->hard.term, log->hard.vote},
+        .hard = {log->hard.term, log->hard.vote, log->hard.suspect_until},
         .base = {log->hard.base.index, log->hard.base.term},
         .last = {log->last.index, log->last.term},
         .last_hash = log->last.hash,

@@ -167,6 +167,7 @@ static bool newest_hard(const struct log_writer *writer, const struct entry_batc
         changed = true;
         ret->term = batch->hard.term;
         ret->vote = batch->hard.vote;
+        ret->suspect_until = batch->hard.suspect_until;
     }
     return changed;
 }

@@ -103,12 +103,13 @@ bool raft_progress_reject(struct raft_progress *p, uint64_t refused, uint64_t hi
     return true;
 }
 
-void raft_progress_forget(struct raft_progress *p, uint64_t last)
+void raft_progress_forget(struct raft_progress *p, uint64_t hint)
 {
-    if (last < p->match)
-        p->match = last;
-    if (p->state != RAFT_SEND_SNAPSHOT)
-        raft_progress_become_probe(p);
+    p->match = 0; /* an older copy of the disk may have entries that were replaced since */
+    if (p->state == RAFT_SEND_SNAPSHOT)
+        return;
+    raft_progress_become_probe(p);
+    p->next = hint + 1;
 }
 
 bool raft_progress_window_full(const struct raft_progress *p, uint64_t max_bytes)

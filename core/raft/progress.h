@@ -17,6 +17,7 @@ struct raft_progress {
     bool paused;          /* probing: one message is unanswered; replicating: the window is full */
     bool send_empty;      /* send one message without entries */
     bool active;          /* the peer answered since the last quorum check */
+    bool lost;            /* its last answer to a heartbeat said that its disk has lost entries */
     uint32_t silent_ticks;
     uint64_t read_seq; /* newest read round that the peer echoed */
 
@@ -58,9 +59,9 @@ void raft_progress_become_snapshot(struct raft_progress *p, struct raft_log_id s
 bool raft_progress_accept(struct raft_progress *p, uint64_t match);
 /* The peer refused the entries after `refused`; `hint` is where its log may match. False: the refusal is stale. */
 bool raft_progress_reject(struct raft_progress *p, uint64_t refused, uint64_t hint);
-/* A damaged disk lost entries after `last` that the peer had acknowledged. Commits that counted on them stand: the
- * peer does not vote or campaign until it has all of them again. */
-void raft_progress_forget(struct raft_progress *p, uint64_t last);
+/* The peer's disk has lost acknowledged entries; `hint` is where its log may match. Commits that counted on them
+ * stand: the peer does not vote or campaign until it has all of them again. */
+void raft_progress_forget(struct raft_progress *p, uint64_t hint);
 void raft_progress_sent(struct raft_progress *p, uint64_t last_index, uint32_t entry_count, uint64_t bytes,
                         uint64_t max_bytes);
 bool raft_progress_window_full(const struct raft_progress *p, uint64_t max_bytes);

@@ -138,8 +138,7 @@ void raft_commit_to(struct raft *r, uint64_t index)
     assert(index <= r->log.last.index);
     uint64_t before = r->commit;
     r->commit = index;
-    if (r->suspect_until > 0 && r->commit >= r->suspect_until && r->log.persisted >= r->suspect_until)
-        r->suspect_until = 0; /* the node has every entry again that it may have acknowledged */
+    raft_check_regained(r);
     if (r->role != RAFT_LEADER)
         return;
     for (uint64_t i = before >= r->term_start ? before + 1 : r->term_start; i <= index; i++) {
@@ -272,8 +271,8 @@ enum status raft_step(struct raft *r, const struct raft_message *m, bool *ret_di
         return status;
     if (!settle_terms(r, m))
         return STATUS_OK;
-    if (from_leader(m->type) && r->role == RAFT_LEADER) {
-        *ret_diverged = true; /* two leaders in one term: Raft's guarantee is broken */
+    if (from_leader(m->type) && (r->role == RAFT_LEADER || raft_leader_lacks_commit(r, m))) {
+        *ret_diverged = true; /* Election Safety or Leader Completeness is broken: a disk went back */
         return STATUS_CORRUPT;
     }
     switch ((enum raft_message_type)m->type) {
@@ -396,7 +395,8 @@ static enum status load(struct raft *r, const struct raft_boot *boot)
     r->vote = boot->hard.vote;
     r->durable_hard = r->taken_hard = boot->hard;
     r->commit = r->applied = r->apply_given = boot->applied;
-    r->suspect_until = boot->suspect_until;
+    r->suspect_until = boot->hard.suspect_until;
+    r->suspect_term = boot->hard.term;
     r->removed = boot->removed;
     return status;
 }

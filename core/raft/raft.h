@@ -91,19 +91,20 @@ enum raft_message_type {
 /* One message. The type decides which fields are used; the others are zero. */
 struct raft_message {
     uint8_t type;
-    bool reject; /* responses: the request was refused */
-    bool lost;   /* HEARTBEAT_RESPONSE, rejected APPEND: a damaged disk lost entries that the sender had acknowledged */
+    bool reject;       /* responses: the request was refused */
+    bool lost;         /* HEARTBEAT_RESPONSE, rejected APPEND: the sender's disk has lost acknowledged entries */
     bool transfer;     /* VOTE: the leader asked for this election, so the vote lease does not apply */
     uint64_t from, to; /* raft ids */
     uint64_t term;     /* the sender's term; PRE_VOTE and its grant: the term that the candidate would start */
     /* Votes: the candidate's last entry. APPEND: the entry before the new ones. SNAPSHOT and its response: the
-     * snapshot's last entry. */
+     * snapshot's last entry. HEARTBEAT: the newest entry that the receiver has acknowledged. */
     struct raft_log_id log;
     uint64_t log_hash; /* APPEND: running hash at `log`; 0: unknown */
     /* APPEND, HEARTBEAT: commit index; READ_RESPONSE: read index; REMOVED: index of the configuration */
     uint64_t commit;
     uint64_t match; /* APPEND_RESPONSE: last index known to equal the leader's; if rejected, the refused index */
-    struct raft_log_id hint;          /* rejected APPEND: the last entry whose term is at most the refused entry's */
+    /* Rejected APPEND: the last entry whose term is at most the refused entry's. HEARTBEAT: the leader's last entry. */
+    struct raft_log_id hint;
     uint64_t read_seq;                /* HEARTBEAT and its response: newest read round */
     uint64_t ctx;                     /* READ, SNAPSHOT: the sender's mark; the response repeats it */
     const struct raft_entry *entries; /* APPEND; each entry's data is borrowed */
@@ -115,6 +116,9 @@ struct raft_message {
 
 struct raft_hard_state {
     uint64_t term, vote; /* vote 0: none */
+    /* The disk has lost entries that it may have acknowledged, at most up to this index. The node neither votes nor
+     * campaigns until it has these entries again, committed. 0: the log is intact. */
+    uint64_t suspect_until;
 };
 
 struct raft_term_run {
@@ -158,9 +162,6 @@ struct raft_boot {
     uint64_t conf_index;
     const struct raft_entry *conf_entries; /* the configuration entries after `applied`, in order */
     uint32_t conf_entry_count;
-    /* A damaged log once reached up to this index. The node neither votes nor campaigns until it has these entries
-     * again, committed. 0: the log is intact. */
-    uint64_t suspect_until;
     bool removed; /* the node was told of its removal before the restart, and no leader has sent to it since */
 };
 
@@ -220,8 +221,8 @@ void raft_free(struct raft *r); /* accepts NULL */
 /* One unit of time: 10 ms in the daemon. */
 void raft_tick(struct raft *r);
 /* Handles a message from a peer. OK also for a stale message, which is ignored. INVALID: malformed. CORRUPT: the
- * entries do not match their hashes and nothing changed; if `*ret_diverged` is set, this node has the same entry
- * with another history and must stop. NO_MEMORY, OVERLOADED (more than cache_bytes wait for the disk): the message
+ * entries do not match their hashes and nothing changed; if `*ret_diverged` is set, this node has another history
+ * than the leader and must stop. NO_MEMORY, OVERLOADED (more than cache_bytes wait for the disk): the message
  * was dropped. */
 must_use enum status raft_step(struct raft *r, const struct raft_message *message, bool *ret_diverged);
 
@@ -284,6 +285,7 @@ struct raft_peer_status {
     uint64_t snapshot_offset;
     uint32_t rounds; /* a learner's rounds of catching up */
     bool caught_up;
+    bool lost; /* its disk has lost acknowledged entries, and it does not have them all again */
 };
 struct raft_status {
     enum raft_role role;
@@ -294,7 +296,8 @@ struct raft_status {
     const struct raft_conf *conf; /* borrowed until the next call */
     uint64_t conf_index;
     uint64_t transfer_to;
-    bool removed, suspect;
+    uint64_t suspect_until; /* see raft_hard_state */
+    bool removed;
     struct raft_peer_status peers[RAFT_MEMBERS_MAX]; /* leader only; `peer_count` elements are set */
     uint32_t peer_count;
 };

@@ -62,7 +62,8 @@ struct raft {
     enum raft_role role; /* only raft_become_* changes it */
     uint64_t leader;     /* of this term; 0: unknown */
     uint64_t commit, applied, apply_given;
-    uint64_t suspect_until;
+    uint64_t suspect_until; /* see raft_hard_state; only history.c changes it */
+    uint64_t suspect_term;  /* the term in which it was set, or a later one */
     bool removed;
     bool disk_stalled;
 
@@ -160,6 +161,13 @@ must_use enum status raft_check_append(
     const struct raft_message *m); /* checks the entries before anything else of the message is used */
 must_use enum status raft_recv_append(struct raft *r, const struct raft_message *m, bool *ret_diverged);
 void raft_recv_heartbeat(struct raft *r, const struct raft_message *m);
+
+/* --- history.c --- */
+/* True: this node lacks an entry that it has acknowledged; it is suspect from then on. */
+bool raft_check_losses(struct raft *r, const struct raft_message *heartbeat);
+void raft_check_regained(struct raft *r); /* the commit index or the durable end of the log has grown */
+/* The message of a leader shows that its log differs from an entry that is committed here. */
+bool raft_leader_lacks_commit(const struct raft *r, const struct raft_message *m);
 
 /* --- recv_append_response.c --- */
 void raft_peer_answered(struct raft_progress *progress);

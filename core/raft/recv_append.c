@@ -82,7 +82,7 @@ static void push_confs(struct raft *r, const struct raft_entry *entries, uint32_
     }
 }
 
-static enum status append_new(struct raft *r, const struct raft_message *m, uint32_t known, bool *ret_diverged)
+static enum status append_new(struct raft *r, const struct raft_message *m, uint32_t known)
 {
     const struct raft_entry *entries = m->entries + known;
     uint64_t bytes = r->log.unstable_bytes;
@@ -91,10 +91,7 @@ static enum status append_new(struct raft *r, const struct raft_message *m, uint
     if (r->log.unstable_bytes > 0 && bytes > r->config.cache_bytes)
         return STATUS_OVERLOADED; /* the disk is slow; the leader sends it again */
     if (entries[0].id.index <= r->log.last.index) {
-        if (entries[0].id.index <= r->commit) {
-            *ret_diverged = true; /* never undo a committed entry: Leader Completeness is broken on some node */
-            return STATUS_CORRUPT;
-        }
+        assert(entries[0].id.index > r->commit); /* raft_leader_lacks_commit */
         raft_log_truncate(&r->log, entries[0].id.index, known > 0 ? entries[-1].hash : m->log_hash);
         raft_truncate_confs(r, entries[0].id.index);
         raft_batches_truncated(r, entries[0].id.index);
@@ -126,7 +123,7 @@ enum status raft_recv_append(struct raft *r, const struct raft_message *m, bool 
     }
     enum status status = skip_known(r, m, &known, ret_diverged);
     if (status == STATUS_OK && known < m->entry_count)
-        status = append_new(r, m, known, ret_diverged);
+        status = append_new(r, m, known);
     if (status != STATUS_OK)
         return status;
     /* Not the end of this node's log: entries after those of the message may conflict with the leader's. */
@@ -139,8 +136,8 @@ enum status raft_recv_append(struct raft *r, const struct raft_message *m, bool 
 void raft_recv_heartbeat(struct raft *r, const struct raft_message *m)
 {
     raft_heard_leader(r, m->from);
-    /* The leader sends min(match, commit), so this node has the entry. */
-    if (m->commit <= r->log.last.index && !r->installing)
+    /* The leader sends min(match, commit), so this node has the entry, unless its disk went back. */
+    if (!r->installing && !raft_check_losses(r, m) && m->commit <= r->log.last.index)
         raft_commit_to(r, m->commit);
     raft_send(r, (struct raft_message){.type = RAFT_HEARTBEAT_RESPONSE,
                                        .to = m->from,

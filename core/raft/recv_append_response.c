@@ -13,7 +13,7 @@ static void refused(struct raft *r, struct raft_progress *p, const struct raft_m
 {
     uint64_t next_probe = m->hint.term > 0 ? raft_log_find_conflict(&r->log, m->hint).index : m->hint.index;
     if (m->lost && m->match <= p->match) {
-        raft_progress_forget(p, next_probe);
+        raft_progress_forget(p, next_probe < m->match ? next_probe : m->match);
         return;
     }
     if (p->state == RAFT_SEND_SNAPSHOT || !raft_progress_reject(p, m->match, next_probe))
@@ -62,6 +62,7 @@ void raft_recv_heartbeat_response(struct raft *r, const struct raft_message *m)
     if (p == NULL)
         return;
     raft_peer_answered(p);
+    p->lost = m->lost;
     if (m->read_seq > p->read_seq && m->read_seq <= r->read_seq)
         p->read_seq = m->read_seq;
     raft_reads_confirm(r);

@@ -208,6 +208,8 @@ static void send_heartbeat(struct raft *r, const struct raft_progress *p)
                                .to = p->id,
                                .term = r->term,
                                .commit = p->match < r->commit ? p->match : r->commit,
+                               .log = {p->match, raft_log_term(&r->log, p->match)},
+                               .hint = r->log.last,
                                .read_seq = r->read_seq};
 }
 

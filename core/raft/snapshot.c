@@ -246,8 +246,7 @@ void raft_installed(struct raft *r, bool ok)
     raft_log_reset(&r->log, last, r->incoming.meta.hash);
     raft_confs_reset(r, r->incoming.meta.conf_index, &r->incoming.meta.conf);
     r->commit = r->applied = r->apply_given = last.index;
-    if (r->suspect_until <= last.index)
-        r->suspect_until = 0;
+    raft_check_regained(r);
     raft_acknowledge(r, r->incoming.from, last.index);
     r->incoming = (struct incoming_snapshot){0};
 }

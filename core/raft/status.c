@@ -50,7 +50,7 @@ void raft_status(const struct raft *r, struct raft_status *ret)
     ret->conf_index = raft_active_conf_index(r);
     ret->transfer_to = r->transfer_to;
     ret->removed = r->removed;
-    ret->suspect = r->suspect_until > 0;
+    ret->suspect_until = r->suspect_until;
     ret->peer_count = 0;
     for (uint32_t i = 0, places = raft_peer_places(r); i < places; i++) {
         const struct raft_progress *p = &r->progress[i];
@@ -63,7 +63,8 @@ void raft_status(const struct raft *r, struct raft_status *ret)
                                                                       .silent_ticks = p->silent_ticks,
                                                                       .snapshot_offset = p->snapshot_offset,
                                                                       .rounds = p->rounds,
-                                                                      .caught_up = p->caught_up};
+                                                                      .caught_up = p->caught_up,
+                                                                      .lost = p->lost};
     }
 }
 

@@ -5,7 +5,12 @@
 
 static bool hard_equal(struct raft_hard_state a, struct raft_hard_state b)
 {
-    return a.term == b.term && a.vote == b.vote;
+    return a.term == b.term && a.vote == b.vote && a.suspect_until == b.suspect_until;
+}
+
+static struct raft_hard_state hard_of(const struct raft *r)
+{
+    return (struct raft_hard_state){r->term, r->vote, r->suspect_until};
 }
 
 /* If a snapshot is replacing the log, none of the old entries may be written after it. */
@@ -16,8 +21,7 @@ static bool entries_pending(const struct raft *r)
 
 static bool write_pending(const struct raft *r)
 {
-    struct raft_hard_state hard = {r->term, r->vote};
-    return !hard_equal(hard, r->taken_hard) || entries_pending(r);
+    return !hard_equal(hard_of(r), r->taken_hard) || entries_pending(r);
 }
 
 /* The seq that makes everything decided so far durable. */
@@ -39,7 +43,8 @@ static bool vote_durable(const struct raft *r)
 /* The seq that must be durable before a message is sent (docs/internals/raft.md, "Durability"). */
 static uint64_t needed_seq(const struct raft *r, const struct raft_message *m)
 {
-    bool durable = term_durable(r);
+    /* After `lost` the leader forgets what this node had acknowledged, and could not tell it again. */
+    bool durable = term_durable(r) && (!m->lost || r->durable_hard.suspect_until == r->suspect_until);
     switch ((enum raft_message_type)m->type) {
     case RAFT_PRE_VOTE:
     case RAFT_PRE_VOTE_RESPONSE:
@@ -104,8 +109,7 @@ void raft_persisted(struct raft *r, uint64_t seq)
         r->batch_head = (r->batch_head + 1) % RAFT_BATCHES_MAX;
         r->batch_count--;
     }
-    if (r->suspect_until > 0 && r->commit >= r->suspect_until && r->log.persisted >= r->suspect_until)
-        r->suspect_until = 0;
+    raft_check_regained(r);
     raft_vote_durable(r);
     raft_advance_commit(r);
 }
@@ -163,7 +167,7 @@ static void give_writes(struct raft *r, struct raft_output *out)
     struct raft_log *log = &r->log;
     struct unstable_batch *batch = &r->batches[(r->batch_head + r->batch_count++) % RAFT_BATCHES_MAX];
     out->seq = r->next_seq++;
-    out->hard = (struct raft_hard_state){r->term, r->vote};
+    out->hard = hard_of(r);
     out->hard_changed = !hard_equal(out->hard, r->taken_hard);
     r->taken_hard = out->hard;
     bool install = r->install_ready && !entries_pending(r); /* earlier entries are written first */

@@ -3,7 +3,7 @@ if(NOT TARGET abi_fixtures)
   add_subdirectory(${PROJECT_SOURCE_DIR}/tests/abi ${PROJECT_BINARY_DIR}/tests/abi)
 endif()
 add_library(sim_world OBJECT main.c explore.c world.c options.c events.c node.c disk.c network.c machine.c log_image.c client.c
-  faults.c liveness.c oracle.c invariants.c coverage.c trace.c)
+  faults.c going_back.c liveness.c oracle.c invariants.c coverage.c trace.c)
 target_link_libraries(sim_world PRIVATE chronos_flags chronos_raft)
 add_executable(chronos-sim $<TARGET_OBJECTS:sim_world>
   stack/stack.c stack/attempts.c stack/leader.c stack/model.c stack/rules.c stack/duties.c stack/stop.c stack/withdrawals.c

@@ -13,7 +13,6 @@ static void execute(struct sim *sim, struct disk *disk, const struct write *writ
         disk->snapshot = write->install;
         disk->snapshot_bad = false;
         disk->partial = NULL;
-        disk->suspect_until = disk->suspect_until <= write->install->meta.last.index ? 0 : disk->suspect_until;
         log_image_reset(&disk->log, write->install->meta.last, write->install->meta.hash);
         disk->rotten_count = 0;
         return;
@@ -199,6 +198,7 @@ void disk_recover(struct sim *sim, struct node *node)
             sim->damaged[sim->damaged_count++] = node->id;
         if (disk->suspect_until < last)
             disk->suspect_until = last;
+        disk->hard.suspect_until = disk->suspect_until;
         TRACE(sim, node, "found entry %llu rotten: suspect until %llu", (unsigned long long)bad,
               (unsigned long long)disk->suspect_until);
     }

@@ -10,7 +10,8 @@ static bool good(struct sim *sim, uint64_t id, const struct node *without, uint3
 {
     const struct node *node = node_of(sim, id);
     return node != NULL && node != without && (allowed & 1U << node->slot) != 0 && !node->disk.removed &&
-           node->disk.suspect_until == 0 && node->disk.rotten_count == 0;
+           node->disk.suspect_until == 0 && node->disk.hard.suspect_until == 0 && node->status.suspect_until == 0 &&
+           node->disk.rotten_count == 0;
 }
 
 bool conf_good(struct sim *sim, const struct raft_conf *conf, const struct node *without, uint32_t allowed)
@@ -336,7 +337,10 @@ static void strike(struct sim *sim, enum fault fault, uint64_t until)
         fault_disk_error(sim, until);
         break;
     case FAULT_ROT:
-        fault_rot(sim, until);
+        if (sim->options.goes_back)
+            going_back_strike(sim, node, until);
+        else
+            fault_rot(sim, until);
         break;
     case FAULT_LINK_DOWN:
         fault_link_down(sim);

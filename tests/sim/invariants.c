@@ -168,7 +168,9 @@ void check_node(struct sim *sim, struct node *node)
     check_conf(sim, node, &before);
     oracle_commit(sim, node);
     note_removed(sim, node);
-    if (node->disk.suspect_until > 0 && !node->status.suspect)
+    if (node->disk.lost_term != 0)
+        going_back_check_node(node);
+    else if (node->status.suspect_until == 0)
         node->disk.suspect_until = 0;
 }
 

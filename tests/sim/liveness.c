@@ -139,7 +139,7 @@ static bool at_rest(struct sim *sim, const struct node *leader, uint32_t chosen)
             return false;
         /* A removed node that campaigns also asks the leader, which tells it of its removal. */
         bool asks = raft_conf_is_voter(node->conf, node->id) && raft_conf_is_voter(node->conf, leader->id) &&
-                    !node->status.suspect;
+                    node->status.suspect_until == 0 && node->disk.lost_term == 0;
         if (sound && !member && node->up && asks && !node->status.removed)
             return false;
     }

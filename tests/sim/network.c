@@ -182,7 +182,7 @@ void network_deliver(struct sim *sim, const struct event *event)
     }
     sim->network.under_way[event->b][node->slot]--;
     bool arrives = packet->epoch == sim->network.epoch && sim->network.cut_until[event->b][node->slot] <= sim->now;
-    if (arrives && node->up && node->id == message->to) {
+    if (arrives && node->up && node->id == message->to && !going_back_drops(sim, message)) {
         coverage_message(sim, node, message);
         if (sim->trace)
             trace_message(sim, node, "<-", message);

@@ -108,7 +108,6 @@ static struct raft_boot read_disk(struct sim *sim, const struct disk *disk)
                               .conf_index = disk->machine.conf_index,
                               .conf_entries = confs,
                               .conf_entry_count = conf_count,
-                              .suspect_until = disk->suspect_until,
                               .removed = disk->removed};
 }
 
@@ -176,6 +175,7 @@ void node_wipe(struct sim *sim, struct node *node)
     disk->log.entries = entries;
     disk->log.capacity = capacity;
     disk->machine.conf = sim_alloc(sim, sizeof *disk->machine.conf);
+    node->copy = NULL;
     node->id = sim->next_id++;
     TRACE(sim, node, "has an empty disk");
 }
@@ -213,7 +213,10 @@ static void act_messages(struct sim *sim, struct node *node, const struct raft_o
     for (uint32_t i = 0; i < out->message_count; i++) {
         if (sim->trace)
             trace_message(sim, node, "->", &out->messages[i]);
+        if (going_back_drops(sim, &out->messages[i]))
+            continue;
         check_leaves(sim, node, &out->messages[i]);
+        going_back_check_leaves(sim, node, &out->messages[i]);
         network_send(sim, node, &out->messages[i]);
     }
 }

@@ -123,6 +123,15 @@ static void storm(struct sim *sim, struct options *o)
     o->fault_length = between(sim, 5, 60) * TICK;
 }
 
+/* In one of four seeds without the full stack. */
+static void let_disks_go_back(struct sim *sim, struct options *o)
+{
+    enum { ONE_IN = 4, WEIGHT = 12 };
+    o->goes_back = !o->full && sim->seed % ONE_IN == 0;
+    o->weight[FAULT_ROT] += o->goes_back ? WEIGHT : 0;
+    o->weights += o->goes_back ? WEIGHT : 0;
+}
+
 void options_draw(struct sim *sim)
 {
     static const uint32_t voters[] = {1, 2, 3, 3, 3, 3, 4, 5, 5, 7};
@@ -154,4 +163,5 @@ void options_draw(struct sim *sim)
         fit_stack(sim, o);
     if (o->full && sim_below(sim, 3) == 0)
         keep_order(o);
+    let_disks_go_back(sim, o);
 }

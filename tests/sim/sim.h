@@ -107,7 +107,10 @@ struct disk {
     struct log_image log;
     struct machine machine; /* the state store at its last sync */
     bool removed;
+    /* Known to the simulator alone: the disk lacks entries up to this index that it may have acknowledged. */
     uint64_t suspect_until;
+    uint64_t lost_term; /* its term before it went back to a copy; 0: it did not, or has everything again */
+    bool is_told;       /* the node has stored that it went back */
     const struct snapshot *snapshot; /* a complete snapshot that can be sent */
     bool snapshot_bad;               /* the file does not match its metadata, so no node can install it */
     const struct snapshot *partial;  /* a snapshot that is being received */
@@ -134,6 +137,7 @@ struct node {
     uint32_t tick_units;
     struct raft *raft;
     struct disk disk;
+    const struct disk *copy;           /* an earlier state of `disk`; NULL: none */
     struct log_image shadow;           /* everything that the core has handed out, durable or not */
     const struct raft_conf *base_conf; /* in force at the base of `shadow` */
     uint64_t base_conf_index;
@@ -236,8 +240,9 @@ enum op_state { OP_OPEN = 1, OP_REFUSED, OP_COMMITTED };
 /* --- options: random for each seed --- */
 
 struct options {
-    bool full;    /* uses the full stack */
-    bool orderly; /* and without faults: nodes only stop as planned, one at a time */
+    bool full;      /* uses the full stack */
+    bool orderly;   /* and without faults: nodes only stop as planned, one at a time */
+    bool goes_back; /* disks go back to copies instead of getting damaged entries */
     uint32_t voters, spares;
     struct raft_config core;
     uint32_t payload_max, burst_max;
@@ -386,6 +391,12 @@ bool conf_good(struct sim *sim, const struct raft_conf *conf, const struct node 
 bool cluster_good(struct sim *sim, const struct node *without, uint32_t allowed);
 void operation_conf(struct sim *sim, struct node *node);
 void operation_compact(struct sim *sim, struct node *node);
+
+/* --- going_back.c --- */
+void going_back_strike(struct sim *sim, struct node *node, uint64_t until); /* copies the disk, or goes back */
+bool going_back_drops(struct sim *sim, const struct raft_message *message);
+void going_back_check_leaves(struct sim *sim, struct node *node, const struct raft_message *message);
+void going_back_check_node(struct node *node); /* for a disk with lost_term */
 
 /* --- oracle.c --- */
 void oracle_reset(struct sim *sim);

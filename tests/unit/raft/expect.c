@@ -89,7 +89,7 @@ static bool state_text(const struct node *node, const struct raft_status *s, con
         bool value;
     } flags[] = {
         {"removed", s->removed},
-        {"suspect", s->suspect},
+        {"suspect", s->suspect_until > 0},
         {"snapshot_wanted", node->snapshot_asked > 0},
     };
     const struct {

@@ -230,10 +230,23 @@ static void what_is_committed_stays(void **state)
         .type = RAFT_APPEND, .from = 2, .to = 1, .term = 1, .entries = entries, .entry_count = 3, .commit = 2};
     assert_int_equal(core_step(&core, m), STATUS_OK);
     assert_int_equal(raft_commit(core.raft), 2);
-    /* Entries from before the commit index: the node has them and truncates nothing. */
+    /* A leader that lacks the committed entries shows that in each kind of message. */
     make_entries(entries, 3, (struct raft_log_id){0, 0}, 0, 2, 3);
     m.term = 2;
-    assert_int_equal(core_step(&core, m), STATUS_OK);
+    struct raft_status status;
+    raft_status(core.raft, &status);
+    const struct raft_snapshot_meta snapshot = {.last = {2, 2}, .size = 1, .conf = *status.conf};
+    const struct raft_message messages[] = {
+        m,
+        {.type = RAFT_APPEND, .from = 2, .to = 1, .term = 2, .log = {1, 2}},
+        {.type = RAFT_HEARTBEAT, .from = 2, .to = 1, .term = 2, .hint = {2, 2}},
+        {.type = RAFT_SNAPSHOT, .from = 2, .to = 1, .term = 2, .log = {2, 2}, .snapshot = &snapshot},
+    };
+    for (size_t i = 0; i < sizeof messages / sizeof messages[0]; i++) {
+        bool diverged = false;
+        assert_int_equal(raft_step(core.raft, &messages[i], &diverged), STATUS_CORRUPT);
+        assert_true(diverged);
+    }
     assert_int_equal(raft_term_at(core.raft, 1), 1);
     assert_int_equal(raft_term_at(core.raft, 2), 1);
     assert_int_equal(raft_last(core.raft).index, 3);

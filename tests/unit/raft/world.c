@@ -195,7 +195,7 @@ void world_check(struct world *w)
         if (s.commit < node->commit)
             fail("node %u: the commit index falls from %llu to %llu", i, (ull)node->commit, (ull)s.commit);
         bool news = s.commit > node->commit;
-        if (!s.suspect)
+        if (s.suspect_until == 0)
             node->suspect_until = 0;
         check_committed(w, node, s.commit);
         if (s.role == RAFT_LEADER)
@@ -465,12 +465,11 @@ static struct runs runs_of(const struct disk *disk)
 
 void world_start(struct world *w, struct node *node, uint64_t suspect_until)
 {
-    const struct disk *disk = &node->disk;
-    struct raft_boot boot = {.hard = disk->hard,
-                             .base = disk->base,
-                             .applied = disk->applied,
-                             .suspect_until = suspect_until,
-                             .removed = disk->removed};
+    struct disk *disk = &node->disk;
+    if (suspect_until > 0)
+        disk->hard.suspect_until = suspect_until;
+    struct raft_boot boot = {
+        .hard = disk->hard, .base = disk->base, .applied = disk->applied, .removed = disk->removed};
     struct raft_entry *confs = get_memory((disk->count + 1) * sizeof *confs);
     struct runs runs = runs_of(disk);
     boot.last = (struct raft_log_id){disk_last(disk), disk_term(disk, disk_last(disk))};
