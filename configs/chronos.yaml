@@ -177,6 +177,8 @@ backup:
   #command: aws s3 cp - "s3://backups/$BACKUP_NAME"
   # So many backups stay in `directory`.
   #keep: 7
+  # Restore each new backup in a temporary node, to see that it works.
+  #drill: true
 
 secrets:
   # Encrypts secret variables of jobs; the same file on all nodes. `openssl rand -hex 32` makes a key.

@@ -111,6 +111,7 @@ backup:
   directory: ""
   command: ""
   keep: 7
+  drill: true
 
 secrets:
   key_file: ""              # none: variables cannot be secret

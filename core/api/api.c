@@ -260,6 +260,17 @@ static bool authorize(struct api *api, const struct http_request *request, const
     return false;
 }
 
+/* False: an answer was sent. Without the cluster's state, a read would find nothing, and a check of a change would give
+ * a wrong reason. */
+static bool has_state(struct api *api, const struct http_request *request, const struct route *route)
+{
+    if ((route->flags & (ROUTE_PUBLIC | ROUTE_OF_NODE)) != 0 || !cluster_awaits_admission(api->config.cluster))
+        return true;
+    answer_problem(api, request->token, request->request_id, STATUS_NO_LEADER,
+                   "this node belongs to no cluster yet and waits for other nodes; see its log, or ask a member", NULL);
+    return false;
+}
+
 static bool has_applied(struct api *api, uint64_t index)
 {
     return api->applied_index >= index;
@@ -310,7 +321,7 @@ void api_handle(void *arg, const struct http_request *request)
     if (is_admitted && status != STATUS_OK)
         answer_no_route(api, request, status, &allow);
     buffer_deinit(&allow);
-    if (!is_admitted || status != STATUS_OK)
+    if (!is_admitted || status != STATUS_OK || !has_state(api, request, match.route))
         return;
     if ((match.route->flags & ROUTE_SECRET_PATH) != 0) {
         match.route->handle(api, request, &match);

@@ -28,6 +28,7 @@ struct api_config {
     struct trace *trace;        /* NULL: no traces are sent */
     const struct keyring *keys; /* of secret variables; borrowed until api_free; NULL: none */
     int64_t started_ms;
+    bool is_drill; /* the node was started with --drill */
 };
 
 must_use enum status api_new(const struct api_config *config, struct api **ret, struct error *err);

@@ -246,8 +246,9 @@ enum route_flags {
     /* Needs none, and no check of Host, Origin and Content-Type: the path has a secret parameter. Other paths with the
      * same beginning need none either. */
     ROUTE_SECRET_PATH = 16,
-    ROUTE_CLUSTER = 32, /* concerns all jobs: only for a role without a scope */
-    ROUTE_SIGN_IN = 64  /* needs no token, but other methods of the same path do; its path has no parameters */
+    ROUTE_CLUSTER = 32,  /* concerns all jobs: only for a role without a scope */
+    ROUTE_OF_NODE = 128, /* concerns this node, so it also answers before the node has joined a cluster */
+    ROUTE_SIGN_IN = 64   /* needs no token, but other methods of the same path do; its path has no parameters */
 };
 /* Finds the routes that need no token. Call it once, when api->routes is complete. */
 void bearer_note_routes(struct api *api);

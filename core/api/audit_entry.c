@@ -324,8 +324,12 @@ static void propose_note(struct operation *operation)
     struct api *api = operation->api;
     const struct written_note *note = operation->data;
     struct error err;
-    enum status status = cluster_propose(api->config.cluster, PROPOSE_REPORT, buffer_bytes(&note->command),
-                                         (struct waiter){operation_outcome, api, operation_token(operation)}, &err);
+    const struct waiter waiter = {operation_outcome, api, operation_token(operation)};
+    /* A report has no deadline, so it would wait for ever on a leader that has lost its majority. */
+    enum status status =
+        cluster_propose(api->config.cluster, PROPOSE_CLIENT, buffer_bytes(&note->command), waiter, &err);
+    if (status != STATUS_OK && status != STATUS_NO_QUORUM)
+        status = cluster_propose(api->config.cluster, PROPOSE_REPORT, buffer_bytes(&note->command), waiter, &err);
     if (status != STATUS_OK)
         fail_note(operation, status, err.message);
 }

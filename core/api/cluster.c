@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/audit_entry.h"
+#include "api/cluster_warnings.h"
 #include "api/job_fields.h"
 #include "api/job_scope.h"
 #include "base/address.h"
@@ -93,19 +94,12 @@ static void warn_of_pauses(struct json_writer *w, const struct scheduler_pause *
 }
 
 /* Messages for people. */
-static void write_warnings(struct json_writer *w, const struct cluster_status *status,
+static void write_warnings(const struct api *api, struct json_writer *w, const struct cluster_status *status,
                            const struct scheduler_pause *pauses, uint32_t pause_count)
 {
-    char text[160];
     json_key(w, "warnings");
     json_array_begin(w);
-    if (status->even_voters > 0) {
-        (void)snprintf(text, sizeof text,
-                       "%u nodes vote: an even number tolerates no more failures than one node less; add a node or "
-                       "remove one",
-                       status->even_voters); /* fits */
-        json_string(w, text);
-    }
+    cluster_warnings_write(api, status, w);
     warn_of_pauses(w, pauses, pause_count);
     json_array_end(w);
 }
@@ -176,7 +170,7 @@ void handle_cluster_status(void *arg, const struct http_request *request, const 
     json_member_int(&w, "applied_index", (int64_t)status.applied_index);
     json_member_int(&w, "leader_contact_ms", status.leader_contact_ms);
     write_pauses(&w, pauses, pause_count);
-    write_warnings(&w, &status, pauses, pause_count);
+    write_warnings(api, &w, &status, pauses, pause_count);
     json_object_end(&w);
     state_view_end(&view);
     answer_json(api, request->token, 200, &body, NULL);

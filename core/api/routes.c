@@ -7,7 +7,7 @@ const struct route api_routes[] = {
     {METHOD_GET, "/live", handle_live, ROUTE_PUBLIC},
     {METHOD_GET, "/ready", handle_ready, ROUTE_PUBLIC},
     {METHOD_GET, "/version", handle_version, ROUTE_PUBLIC},
-    {METHOD_GET, "/metrics", handle_metrics, ROLE_VIEWER | ROUTE_CLUSTER},
+    {METHOD_GET, "/metrics", handle_metrics, ROLE_VIEWER | ROUTE_CLUSTER | ROUTE_OF_NODE},
 
     {METHOD_GET, "/ping/:key", handle_ping, ROUTE_SECRET_PATH},
     {METHOD_POST, "/ping/:key", handle_ping, ROUTE_SECRET_PATH},
@@ -16,7 +16,7 @@ const struct route api_routes[] = {
     {METHOD_POST, "/ping/:key/:result", handle_ping, ROUTE_SECRET_PATH},
     {METHOD_PUT, "/ping/:key/:result", handle_ping, ROUTE_SECRET_PATH},
 
-    {METHOD_GET, "/api/v1/cluster/status", handle_cluster_status, ROLE_VIEWER},
+    {METHOD_GET, "/api/v1/cluster/status", handle_cluster_status, ROLE_VIEWER | ROUTE_OF_NODE},
     {METHOD_POST, "/api/v1/cluster/join", handle_cluster_join, ROLE_ADMINISTRATOR},
     {METHOD_POST, "/api/v1/cluster/transfer-leadership", handle_cluster_transfer, ROLE_ADMINISTRATOR},
     {METHOD_GET, "/api/v1/cluster/snapshots", handle_snapshot_list, ROLE_VIEWER},
@@ -26,11 +26,11 @@ const struct route api_routes[] = {
     {METHOD_GET, "/api/v1/cluster/snapshot", handle_snapshot_list, ROLE_VIEWER},
     {METHOD_POST, "/api/v1/cluster/snapshot", handle_snapshot_take, ROLE_ADMINISTRATOR},
     {METHOD_GET, "/api/v1/cluster/snapshot/:snapshot", handle_snapshot_get, ROLE_ADMINISTRATOR},
-    {METHOD_GET, "/api/v1/cluster/nodes", handle_node_list, ROLE_VIEWER},
+    {METHOD_GET, "/api/v1/cluster/nodes", handle_node_list, ROLE_VIEWER | ROUTE_OF_NODE},
     {METHOD_DELETE, "/api/v1/cluster/nodes/:node", handle_cluster_remove, ROLE_ADMINISTRATOR},
 
-    {METHOD_GET, "/api/v1/debug", handle_debug, ROLE_ADMINISTRATOR},
-    {METHOD_GET, "/api/v1/openapi.json", handle_openapi, ROLE_VIEWER},
+    {METHOD_GET, "/api/v1/debug", handle_debug, ROLE_ADMINISTRATOR | ROUTE_OF_NODE},
+    {METHOD_GET, "/api/v1/openapi.json", handle_openapi, ROLE_VIEWER | ROUTE_OF_NODE},
 
     {METHOD_GET, "/api/v1/jobs", handle_job_list, ROLE_VIEWER},
     {METHOD_POST, "/api/v1/jobs", handle_job_create, ROLE_EDITOR},
@@ -96,14 +96,14 @@ const struct route api_routes[] = {
     {METHOD_DELETE, "/api/v1/tokens/:token", handle_token_delete, ROLE_ADMINISTRATOR},
 
     {METHOD_POST, "/api/v1/session", handle_session_create, ROUTE_SIGN_IN},
-    {METHOD_GET, "/api/v1/session", handle_session_get, ROLE_VIEWER},
+    {METHOD_GET, "/api/v1/session", handle_session_get, ROLE_VIEWER | ROUTE_OF_NODE},
     {METHOD_DELETE, "/api/v1/session", handle_session_delete, ROLE_VIEWER},
     {METHOD_GET, "/api/v1/session/oidc", handle_session_oidc, ROUTE_SIGN_IN},
     {METHOD_GET, "/api/v1/session/oidc/callback", handle_session_oidc_callback, ROUTE_SIGN_IN},
 
     {METHOD_POST, "/api/v1/schedules/validate", handle_schedule_validate, ROLE_VIEWER},
-    {METHOD_GET, "/api/v1/executors", handle_executor_list, ROLE_VIEWER},
-    {METHOD_GET, "/api/v1/executors/:executor", handle_executor_get, ROLE_VIEWER},
+    {METHOD_GET, "/api/v1/executors", handle_executor_list, ROLE_VIEWER | ROUTE_OF_NODE},
+    {METHOD_GET, "/api/v1/executors/:executor", handle_executor_get, ROLE_VIEWER | ROUTE_OF_NODE},
     {METHOD_POST, "/api/v1/executors/:executor/test", handle_executor_test, ROLE_EDITOR},
     {METHOD_POST, "/api/v1/executors/:executor/release", handle_executor_release, ROLE_OPERATOR | ROUTE_CLUSTER},
     {METHOD_GET, "/api/v1/audit", handle_audit_list, ROLE_ADMINISTRATOR},

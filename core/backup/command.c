@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
@@ -18,33 +17,30 @@ enum {
     PIECE_SIZE = 64 * 1024,
     PIPE_PIECES = 16, /* a full pipe has fewer */
     LOOK_MS = 200,
-    ADDED = 2,
-    VARIABLE_SIZE = 128
 };
 
 extern char **environ;
 
 /* --- start --- */
 
-struct environment {
-    char added[ADDED][VARIABLE_SIZE];
-    char **variables;
-};
-
-static bool make_environment(const struct backup_command *command, struct environment *ret)
+static size_t count_of(const char *const *list)
 {
     size_t count = 0;
-    while (environ[count] != NULL)
+    while (list[count] != NULL)
         count++;
-    ret->variables = calloc(count + ADDED + 1, sizeof *ret->variables);
-    if (ret->variables == NULL)
-        return false;
-    (void)snprintf(ret->added[0], VARIABLE_SIZE, "BACKUP_NAME=%s", command->name);
-    (void)snprintf(ret->added[1], VARIABLE_SIZE, "BACKUP_SIZE=%" PRIu64, command->size);
-    for (size_t i = 0; i < ADDED; i++) /* first, because getenv finds the first one */
-        ret->variables[i] = ret->added[i];
-    memcpy(ret->variables + ADDED, environ, count * sizeof *environ);
-    return true;
+    return count;
+}
+
+/* The caller frees the list; NULL: out of memory. The added ones come first, because getenv finds the first one. */
+static char **make_environment(const char *const *added)
+{
+    const size_t added_count = count_of(added), count = count_of((const char *const *)environ);
+    char **variables = calloc(added_count + count + 1, sizeof *variables);
+    if (variables == NULL)
+        return NULL;
+    memcpy(variables, added, added_count * sizeof *added);
+    memcpy(variables + added_count, environ, count * sizeof *environ);
+    return variables;
 }
 
 /* The daemon ignores and blocks signals that a command expects. */
@@ -65,7 +61,7 @@ static int set_attributes(posix_spawnattr_t *attributes)
 
 static int spawn(const struct backup_command *command, char *const *variables, int output, pid_t *ret)
 {
-    char *const words[] = {(char[]){"sh"}, (char[]){"-c"}, (char *)command->command, NULL};
+    char *const *words = (char *const *)command->words;
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
     int code = posix_spawn_file_actions_init(&files);
@@ -80,7 +76,7 @@ static int spawn(const struct backup_command *command, char *const *variables, i
     code = code != 0 ? code : posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
     code = code != 0 ? code : posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
     code = code != 0 ? code : set_attributes(&attributes);
-    code = code != 0 ? code : posix_spawn(ret, "/bin/sh", &files, &attributes, words, variables);
+    code = code != 0 ? code : posix_spawn(ret, words[0], &files, &attributes, words, variables);
     (void)posix_spawnattr_destroy(&attributes); /* these two cannot fail */
     (void)posix_spawn_file_actions_destroy(&files);
     return code;
@@ -149,23 +145,23 @@ static int wait_for_end(struct watching *watching)
 
 enum status backup_command_run(const struct backup_command *command, int *ret_code, struct error *err)
 {
-    struct environment environment;
     struct watching watching = {.command = command};
     int pipes[2];
     *ret_code = -1;
     if (pipe2(pipes, O_CLOEXEC) != 0)
         return error_set_errno(err, STATUS_IO, errno, "make a pipe for the output");
-    if (!make_environment(command, &environment)) {
+    char **variables = make_environment(command->variables);
+    if (variables == NULL) {
         (void)close(pipes[0]);
         (void)close(pipes[1]);
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
     }
-    int code = spawn(command, environment.variables, pipes[1], &watching.pid);
-    free(environment.variables);
+    int code = spawn(command, variables, pipes[1], &watching.pid);
+    free(variables);
     (void)close(pipes[1]); /* nothing was written */
     if (code != 0) {
         (void)close(pipes[0]);
-        return error_set_errno(err, STATUS_IO, code, "start backup.command");
+        return error_set_errno(err, STATUS_IO, code, "start %s", command->what);
     }
     watching.output = pipes[0];
     int state = wait_for_end(&watching);
@@ -174,6 +170,6 @@ enum status backup_command_run(const struct backup_command *command, int *ret_co
         return STATUS_OK;
     if (atomic_load(&command->stop->is_wanted))
         return error_set(err, STATUS_CANCELLED, "cancelled");
-    return WIFSIGNALED(state) ? error_set(err, STATUS_IO, "backup.command was ended by signal %d", WTERMSIG(state))
-                              : error_set(err, STATUS_IO, "backup.command ended with exit code %d", *ret_code);
+    return WIFSIGNALED(state) ? error_set(err, STATUS_IO, "%s was ended by signal %d", command->what, WTERMSIG(state))
+                              : error_set(err, STATUS_IO, "%s ended with exit code %d", command->what, *ret_code);
 }

@@ -1,4 +1,4 @@
-/* A command of the configuration that gets a snapshot on its standard input. */
+/* A program that gets a snapshot on its standard input: the command of the configuration, or a drill. */
 #ifndef CHRONOS_BACKUP_COMMAND_H
 #define CHRONOS_BACKUP_COMMAND_H
 
@@ -16,10 +16,10 @@ struct backup_stop {
 };
 
 struct backup_command {
-    const char *command; /* for /bin/sh */
-    const char *file;    /* the snapshot */
-    const char *name;    /* $BACKUP_NAME */
-    uint64_t size;       /* $BACKUP_SIZE */
+    const char *what;             /* its name in messages */
+    const char *const *words;     /* path of the program and its arguments, ended by NULL */
+    const char *const *variables; /* NAME=value, ended by NULL; they replace those of this process */
+    const char *file;             /* the snapshot */
     struct backup_stop *stop;
     void (*output)(void *arg, const char *data, size_t size); /* of both streams */
     void *arg;

@@ -9,7 +9,9 @@
 #include <chronos/plugin_error.h>
 
 #include "backup/command.h"
+#include "backup/drill.h"
 #include "backup/folder.h"
+#include "base/file.h"
 #include "base/clock.h"
 #include "base/wake.h"
 #include "cluster/members.h"
@@ -141,50 +143,67 @@ static bool go_on(void *arg, uint64_t bytes)
 
 static const struct snapshot_watch watch = {go_on, NULL};
 
-static enum status to_folder(struct run *run, const char *source, const char *name, struct error *err)
-{
-    const struct backup_config *config = executor.config;
+/* What a run has made so far. */
+struct backup {
+    char file[CLUSTER_PATH_SIZE]; /* the node's snapshot, and then its copy in the folder */
+    char name[BACKUP_NAME_SIZE];
     struct snapshot_summary summary;
+};
+
+static enum status to_folder(struct run *run, struct backup *backup, struct error *err)
+{
+    const char *directory = executor.config->directory;
     char size[DURATION_TEXT_SIZE];
-    enum status status = backup_store(config->directory, name, source, &watch, &summary, err);
+    enum status status = backup_store(directory, backup->name, backup->file, &watch, &backup->summary, err);
     if (status != STATUS_OK)
         return error_wrap(err, "backup.directory");
-    size_round((int64_t)summary.size, size);
-    say(run, "written to %s/%s: %s", config->directory, name, size);
-    status = backup_prune(config->directory, name, config->keep, on_deleted, run, err);
-    return status == STATUS_OK ? status : error_wrap(err, "the backup is there, but older ones are too");
+    size_round((int64_t)backup->summary.size, size);
+    say(run, "written to %s/%s: %s", directory, backup->name, size);
+    return path_join(backup->file, sizeof backup->file, directory, backup->name, err);
 }
 
-static enum status to_command(struct run *run, const char *source, const char *name, int *ret_code, struct error *err)
+static enum status to_command(struct run *run, const struct backup *backup, int *ret_code, struct error *err)
 {
-    struct snapshot_info info;
-    struct snapshot_summary summary = {.size = 0};
-    enum status status = snapshot_verify(source, &watch, &info, &summary, err);
-    const struct backup_command command = {.command = executor.config->command,
-                                           .file = source,
-                                           .name = name,
-                                           .size = summary.size,
+    char name[BACKUP_NAME_SIZE + 16], size[40];
+    (void)snprintf(name, sizeof name, "BACKUP_NAME=%s", backup->name); /* both fit */
+    (void)snprintf(size, sizeof size, "BACKUP_SIZE=%llu", (unsigned long long)backup->summary.size);
+    const struct backup_command command = {.what = "backup.command",
+                                           .words = (const char *[]){"/bin/sh", "-c", executor.config->command, NULL},
+                                           .variables = (const char *[]){name, size, NULL},
+                                           .file = backup->file,
                                            .stop = &executor.stop,
                                            .output = on_output,
                                            .arg = run};
-    return status == STATUS_OK ? backup_command_run(&command, ret_code, err) : status;
+    return backup_command_run(&command, ret_code, err);
+}
+
+/* Older backups stay until the new one has passed its drill. */
+static enum status check_and_prune(struct run *run, const struct backup *backup, struct error *err)
+{
+    const struct backup_config *config = executor.config;
+    const struct backup_command drill = {.file = backup->file, .stop = &executor.stop, .output = on_output, .arg = run};
+    enum status status = config->is_drilled ? backup_drill(config, &drill, &backup->summary, err) : STATUS_OK;
+    if (status != STATUS_OK || config->directory == NULL)
+        return status;
+    status = backup_prune(config->directory, backup->name, config->keep, on_deleted, run, err);
+    return status == STATUS_OK ? status : error_wrap(err, "the backup is there, but older ones are too");
 }
 
 static enum status make_backup(struct run *run, int *ret_code, struct error *err)
 {
-    char source[CLUSTER_PATH_SIZE], name[BACKUP_NAME_SIZE];
+    struct backup backup;
     struct snapshot_info info;
-    enum status status = take_snapshot(source, err);
+    enum status status = take_snapshot(backup.file, err);
     if (status == STATUS_OK)
-        status = snapshot_read_info(source, &info, err);
+        status = snapshot_read_info(backup.file, &info, err);
     if (status != STATUS_OK)
         return status;
-    backup_name(&info.cluster_id, run->named_ms, name);
-    if (executor.config->directory != NULL)
-        status = to_folder(run, source, name, err);
+    backup_name(&info.cluster_id, run->named_ms, backup.name);
+    status = executor.config->directory != NULL ? to_folder(run, &backup, err)
+                                                : snapshot_verify(backup.file, &watch, &info, &backup.summary, err);
     if (status == STATUS_OK && executor.config->command != NULL)
-        status = to_command(run, source, name, ret_code, err);
-    return status;
+        status = to_command(run, &backup, ret_code, err);
+    return status == STATUS_OK ? check_and_prune(run, &backup, err) : status;
 }
 
 static void *work(void *arg)
@@ -198,10 +217,11 @@ static void *work(void *arg)
     if (status != STATUS_OK) {
         result.outcome = status == STATUS_CANCELLED ? CHRONOS_OUTCOME_CANCELLED : CHRONOS_OUTCOME_FAILED;
         result.message = err.message;
-        /* Only a person can create the folder or open it, so he hears of it at once. */
-        result.retry = status == STATUS_NOT_FOUND || err.sys_errno == EACCES || err.sys_errno == EROFS
-                           ? CHRONOS_RETRY_NO
-                           : CHRONOS_RETRY_BY_OUTCOME;
+        /* Only a person can create the folder, open it, or repair the data, so notifiers report it at once. */
+        result.retry =
+            status == STATUS_NOT_FOUND || status == STATUS_CORRUPT || err.sys_errno == EACCES || err.sys_errno == EROFS
+                ? CHRONOS_RETRY_NO
+                : CHRONOS_RETRY_BY_OUTCOME;
     }
     wake_lock(&executor.wake);
     executor.is_busy = false;

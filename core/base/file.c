@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -384,4 +385,20 @@ enum status directory_remove(const char *path, struct error *err)
             (void)unlinkat(dirfd(directory), entry->d_name, 0); /* rmdir reports it */
     (void)closedir(directory);                                  /* nothing was written through it */
     return rmdir(path) == 0 ? STATUS_OK : error_set_errno(err, STATUS_IO, errno, "remove %s", path);
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)
+{
+    (void)status;
+    (void)type;
+    (void)place;
+    return remove(path);
+}
+
+enum status directory_remove_tree(const char *path, struct error *err)
+{
+    enum { OPEN_DIRECTORIES = 8 };
+    if (nftw(path, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) == 0 || errno == ENOENT)
+        return STATUS_OK;
+    return error_set_errno(err, STATUS_IO, errno, "remove %s", path);
 }

@@ -39,6 +39,8 @@ must_use enum status directory_copy(const char *from, const char *to, struct err
 must_use enum status directory_make(const char *path, unsigned mode, struct error *err);
 /* Removes a directory and its files; it must have no subdirectories. OK if there is no such directory. */
 must_use enum status directory_remove(const char *path, struct error *err);
+/* The same with subdirectories. It follows no link, and enters no other file system. */
+must_use enum status directory_remove_tree(const char *path, struct error *err);
 must_use enum status directory_sync(const char *path, struct error *err); /* makes the names in it durable */
 uint64_t directory_bytes(const char *path); /* sizes of the files in it, without subdirectories; 0: none */
 /* Makes sure that later reads see what the disk holds: syncs each file and the directory, then drops them from the page

@@ -188,6 +188,8 @@ static void on_lead(void *arg, bool is_leader)
 static void on_led(void *arg, bool is_led, bool is_news)
 {
     struct cluster *cluster = arg;
+    if (is_news)
+        membership_led(cluster->membership, is_led);
     if (is_news && cluster->config.runner.lead != NULL)
         cluster->config.runner.lead(cluster->config.runner.arg, is_led);
     lease_follow(cluster->lease);
@@ -208,8 +210,20 @@ static void on_replaced(void *arg)
     membership_replaced(cluster->membership);
 }
 
+/* A single node has no leader to wait for. */
+static enum status campaign_if_alone(struct cluster *cluster, struct error *err)
+{
+    if (!cluster->is_campaign_owed || !membership_may_campaign(cluster->membership))
+        return STATUS_OK;
+    cluster->is_campaign_owed = false;
+    return consensus_campaign(cluster->consensus, err);
+}
+
 static void on_look(void *arg)
 {
+    struct error err;
+    if (campaign_if_alone(arg, &err) != STATUS_OK)
+        LOG_DEBUG("no election at once", LOG_ERROR_FIELD(&err)); /* its ticks have started one */
     look_at_members(arg);
 }
 
@@ -410,17 +424,19 @@ enum status cluster_start(struct cluster *cluster, struct error *err)
     enum status status = consensus_start(cluster->consensus, err);
     if (status == STATUS_OK && config->raft_address != NULL)
         status = links_open(cluster, err);
-    if (status == STATUS_OK && is_alone) /* a single node has no leader to wait for */
-        status = consensus_campaign(cluster->consensus, err);
     if (status != STATUS_OK)
         return status;
-    if (is_alone && config->peer_count > 0)
+    membership_begin(cluster->membership);
+    cluster->is_campaign_owed = is_alone;
+    status = campaign_if_alone(cluster, err);
+    if (status != STATUS_OK)
+        return status;
+    if (is_alone && config->peer_count > 0 && config->restore_file == NULL)
         LOG_WARN(
             "cluster.raft.peers is set, but this node leads a cluster of its own and asks nobody",
             LOG_HINT(
                 "if this node has your jobs, do nothing: the others join it; to give up this node's data and join theirs, stop it, "
                 "empty its data directory and start it with bootstrap: false"));
-    membership_begin(cluster->membership);
     if (consensus_status(cluster->consensus)->core.last.index == 0 &&
         (!consensus_is_to_found(cluster->consensus) || config->peer_count > 0))
         LOG_INFO(config->peer_count > 0 ? "asking for admission to a cluster" : "waiting to be invited to a cluster");

@@ -45,6 +45,7 @@ const struct state *cluster_state(const struct cluster *cluster); /* for views t
 /* For views on other threads or over several turns: keeps the state until it is released. Loop thread. */
 const struct state *cluster_state_hold(struct cluster *cluster);
 void cluster_state_release(struct cluster *cluster, const struct state *state);
+bool cluster_awaits_admission(const struct cluster *cluster); /* this node has no entry of a cluster yet */
 const char *cluster_node_id(const struct cluster *cluster);
 /* Time since the leader last sent something to this node; 0: this node leads; -1: never since the start. Cheap
  * enough for every response. */
@@ -55,6 +56,8 @@ struct cluster_member {
     const char *name, *address; /* from the configuration in force; borrowed until the next turn of the loop */
     bool is_leader, is_voter;
     bool is_draining;       /* the node leaves once its runs have ended */
+    bool went_back;         /* its log lacks entries that it had; known to the node itself and to the leader */
+    bool has_diverged;      /* it ended with committed entries that this node lacks */
     bool is_reachable;      /* a link to the node is up; true for this node itself */
     uint64_t match_index;   /* only on the leader: last entry that the member has */
     uint32_t feature_level; /* the newest that the node supports; 0: unknown */
@@ -70,6 +73,7 @@ struct cluster_status {
     bool is_leader, is_ready;   /* is_ready: a leader takes proposals */
     bool is_behind;             /* the node's state is older than the cluster's one second ago, or that is unknown */
     bool is_removed;            /* the cluster has removed this node */
+    bool is_held;               /* see cluster_set_held */
     uint32_t even_voters;       /* the number of voters if it is even and has been for a while; otherwise 0 */
     const char *leader_node;    /* NULL: unknown */
     const char *leader_address; /* of the leader's node link; NULL: unknown, "": this node is the only one */

@@ -42,7 +42,8 @@ struct cluster {
     uv_timer_t leader_timer;
     uv_poll_t clock_steps; /* becomes readable when the wall clock is set */
     int clock_fd;
-    int open_handles; /* open handles, including those of links and consensus */
+    int open_handles;      /* open handles, including those of links and consensus */
+    bool is_campaign_owed; /* a single node leads as soon as its peers have answered */
     bool stopping, is_closing;
     void (*stopped)(void *arg);
     void *stopped_arg;

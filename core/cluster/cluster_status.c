@@ -46,13 +46,18 @@ static void describe_members(const struct cluster *cluster, const struct raft_st
             .is_voter = (member->role & RAFT_VOTER) != 0,
             .is_draining = membership_is_draining(cluster->membership, member->id),
             .feature_level = membership_level_of(cluster->membership, member->id),
+            .has_diverged = consensus_has_diverged(cluster->consensus, member->id),
             .is_reachable = is_self || consensus_reaches(cluster->consensus, member->id),
         };
         for (uint32_t p = 0; p < raft->peer_count; p++)
-            if (raft->peers[p].id == member->id)
+            if (raft->peers[p].id == member->id) {
                 to->match_index = raft->peers[p].match;
-        if (is_self)
+                to->went_back = raft->peers[p].lost;
+            }
+        if (is_self) {
             to->match_index = raft->persisted;
+            to->went_back = raft->suspect_until > 0;
+        }
         to->is_clock_known = is_self || lease_clock_offset(cluster->lease, member->id, &to->clock_ahead_ms);
         describe_contact(cluster, raft, member->id, to);
         if (to->is_leader) {
@@ -74,6 +79,7 @@ void cluster_status_get(const struct cluster *cluster, struct cluster_status *re
         .is_ready = status.is_led && !status.is_cut_off && !cluster->stopping,
         .is_behind = !applier_is_started(cluster->stores.applier) || lease_is_behind(cluster->lease),
         .is_removed = status.is_removed,
+        .is_held = membership_is_held(cluster->membership),
         .even_voters = membership_even_voters(cluster->membership),
         .leader_contact_ms = consensus_contact_ms(cluster->consensus),
         .term = status.core.term,
@@ -98,4 +104,19 @@ void cluster_status_get(const struct cluster *cluster, struct cluster_status *re
     if (ret->leader_contact_ms < 0)
         ret->leader_contact_ms = consensus_started_ms(cluster->consensus);
     describe_members(cluster, &status.core, ret);
+}
+
+bool cluster_awaits_admission(const struct cluster *cluster)
+{
+    return consensus_is_blank(cluster->consensus);
+}
+
+bool cluster_twin(const struct cluster *cluster, struct twin *ret)
+{
+    return membership_twin(cluster->membership, ret);
+}
+
+void cluster_set_held(struct cluster *cluster, bool is_held)
+{
+    membership_set_held(cluster->membership, is_held);
 }

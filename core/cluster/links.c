@@ -26,7 +26,11 @@ static bool on_frame(void *arg, struct transport_link link, const struct hello *
     enum cluster_frame frame = (enum cluster_frame)type;
     switch (frame) {
     case FRAME_MESSAGE:
-        return !is_peer || consensus_receive(cluster->consensus, remote, payload, err);
+        return !is_peer || consensus_receive(cluster->consensus, link, remote, payload, err);
+    case FRAME_DIVERGED:
+        if (is_peer && consensus_member(cluster->consensus, remote->node) != NULL)
+            consensus_diverged(cluster->consensus, remote);
+        return true;
     case FRAME_REQUEST:       /* only from members; the leader, which handles it, knows all members */
     case FRAME_OUTPUT_WANTED: /* only from members too */
     case FRAME_PASSED:
@@ -81,6 +85,18 @@ static void on_reached_self(void *arg, const char *address)
     membership_reached_self(cluster->membership, address);
 }
 
+static void on_probed(void *arg, const char *address, const struct hello *remote)
+{
+    const struct cluster *cluster = arg;
+    membership_probed(cluster->membership, address, remote);
+}
+
+static void on_introduce(void *arg, struct hello *self)
+{
+    const struct cluster *cluster = arg;
+    membership_complete_introduction(cluster->membership, self);
+}
+
 static void attach(struct cluster *cluster, struct transport *transport)
 {
     cluster->transport = transport;
@@ -103,6 +119,8 @@ enum status links_open(struct cluster *cluster, struct error *err)
                 .down = on_down,
                 .frame = on_frame,
                 .reached_self = on_reached_self,
+                .probed = on_probed,
+                .introduce = on_introduce,
                 .arg = cluster},
     };
     enum status status = transport_new(&transport, &made, err);

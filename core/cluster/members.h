@@ -3,6 +3,7 @@
 #define CHRONOS_CLUSTER_MEMBERS_H
 
 #include "cluster/cluster.h"
+#include "consensus/job_callbacks.h"
 
 /* --- members --- */
 
@@ -22,6 +23,13 @@ must_use enum status cluster_remove(struct cluster *cluster, const char *name, s
  * or TIMEOUT. */
 must_use enum status cluster_transfer(struct cluster *cluster, const char *name, struct waiter waiter,
                                       struct error *err);
+
+/* --- another cluster of the same origin: see membership/origin.h --- */
+
+/* The id of the pause with which a cluster holds its jobs. */
+#define CLUSTER_HOLD_PAUSE "pause_00000000000000000000000001"
+bool cluster_twin(const struct cluster *cluster, struct twin *ret); /* false: none with a leader was met lately */
+void cluster_set_held(struct cluster *cluster, bool is_held);       /* whether that pause is in force */
 
 /* --- output of runs --- */
 

@@ -32,8 +32,9 @@ struct cluster_config {
     void (*rebuilding)(void *arg, uint64_t done, uint64_t total);
     void *rebuilding_arg;
     /* Another cluster was restored from a snapshot of this one and replaces it: the owner stops this node, moves its
-     * data aside, and starts it again. NULL: the node keeps its cluster. Loop thread. */
-    void (*superseded)(void *arg);
+     * data aside, and starts it again to ask the node at `address` for admission. NULL: the node keeps its cluster.
+     * Loop thread. */
+    void (*superseded)(void *arg, const char *address);
     /* This node founded a cluster although it is a member of another one: the owner stops it. NULL: it continues.
      * Loop thread. */
     void (*second)(void *arg);

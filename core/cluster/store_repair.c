@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "applier/replay.h"
+#include "applier/state_mark.h"
 #include "base/file.h"
 #include "cluster/store_repair_internal.h"
 #include "snapshot/rebuild.h"
@@ -223,6 +224,7 @@ static enum status restore(const struct repair *repair, const struct snapshot_in
                                           .store = repair->store,
                                           .reason = "before-repair"};
     enum status status = restore_run(&config, dirs, err);
+    state_mark_clear(dirs->data.path); /* the state is synced and closed, and will be moved */
     return status == STATUS_OK ? restore_ended(dirs, err) : status;
 }
 
@@ -260,6 +262,8 @@ static enum status publish(const struct repair *repair, const struct state *stat
     struct snapshot_info info;
     struct snapshot_summary summary;
     describe(repair, at, &info);
+    if (state_last_stamp(state) > 0 && state_last_stamp(state) < info.created_ms)
+        info.created_ms = state_last_stamp(state); /* a restore takes it for the time of the data */
     enum status status = path_join(file, sizeof file, repair->work, "saved", err);
     if (status == STATUS_OK)
         status = write_snapshot(state, &info, file, &summary, err);
@@ -268,8 +272,8 @@ static enum status publish(const struct repair *repair, const struct state *stat
     const uint32_t nodes = (uint32_t)summary.table_rows[STATE_NODES]; /* the newest configuration may be lost */
     result->jobs = summary.table_rows[STATE_JOBS];
     result->members = nodes > repair->conf.count ? nodes : repair->conf.count;
-    result->is_restored =
-        result->index < result->lost_until || !result->is_end_known || result->members > 1 || !is_alone(repair);
+    result->is_restored = repair->config->as_restore || result->index < result->lost_until || !result->is_end_known ||
+                          result->members > 1 || !is_alone(repair);
     status = open_new_directory(repair, &dirs, err);
     if (status == STATUS_OK)
         status =

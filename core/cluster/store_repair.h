@@ -10,6 +10,7 @@ struct store_repair_config {
     struct store_check_config from;
     const char *to;      /* the new data directory: missing or empty. Its log is inside it */
     const char *node_id; /* if the data does not name the node */
+    bool as_restore;     /* begin a new cluster even if nothing is lost: the data may be a copy from the past */
 };
 
 enum lost_kind { LOST_JOB_CHANGES, LOST_OTHER_CHANGES, LOST_RUN_STARTS, LOST_RUN_REPORTS, LOST_INTERNAL, LOST_KINDS };

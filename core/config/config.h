@@ -133,6 +133,7 @@ struct config {
         char *schedule;            /* NULL: no backups */
         char *directory, *command; /* with a schedule: at least one of them */
         uint32_t keep;
+        bool drill;
     } backup;
     struct {          /* auth.oidc */
         char *issuer; /* NULL: nobody signs in with OpenID Connect */

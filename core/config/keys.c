@@ -571,6 +571,10 @@ const struct config_key config_keys[] = {
      .minimum = 1,
      .maximum = 10000,
      .help = "Number of backups in `directory`. After each new one, older ones are deleted."},
+    {.path = "backup.drill",
+     .type = &config_type_bool,
+     AT(backup.drill),
+     .help = "Restore each new backup in a drill, which needs memory and disk space for a second copy of the state."},
 
     {.path = "secrets.key_file",
      .type = &config_type_path,

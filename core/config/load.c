@@ -320,7 +320,7 @@ static bool is_loopback(const char *address)
 
 bool config_http_is_loopback(const struct config *config)
 {
-    return is_loopback(config->server.http_address);
+    return config->server.http_address[0] == '\0' || is_loopback(config->server.http_address); /* "": a drill */
 }
 
 bool config_http_is_open(const struct config *config)

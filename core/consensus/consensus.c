@@ -58,6 +58,11 @@ bool consensus_is_to_found(const struct consensus *consensus)
     return consensus->founds;
 }
 
+bool consensus_is_blank(const struct consensus *consensus)
+{
+    return raft_last(consensus->raft).index == 0;
+}
+
 bool consensus_is_alone(const struct consensus *consensus)
 {
     return consensus->is_alone;

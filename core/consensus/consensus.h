@@ -83,6 +83,7 @@ void consensus_run(struct consensus *consensus); /* starts processing the core's
 must_use enum status consensus_found(struct consensus *consensus, const char *address, struct error *err);
 /* The node is empty and configured to found a cluster, unless one invites it first. */
 bool consensus_is_to_found(const struct consensus *consensus);
+bool consensus_is_blank(const struct consensus *consensus); /* the log is empty */
 bool consensus_is_alone(const struct consensus *consensus); /* at opening, the log named no other member */
 
 /* Refuses proposals from now on; keeps the loop running until consensus_close. */
@@ -177,8 +178,10 @@ void consensus_check_clock(const struct consensus *consensus);
 /* --- other nodes --- */
 
 /* Handles FRAME_MESSAGE of a node of this cluster; false: the frame is malformed. */
-must_use bool consensus_receive(struct consensus *consensus, const struct hello *remote, struct bytes payload,
-                                struct error *err);
+must_use bool consensus_receive(struct consensus *consensus, struct transport_link link, const struct hello *remote,
+                                struct bytes payload, struct error *err);
+void consensus_diverged(struct consensus *consensus, const struct hello *remote); /* handles FRAME_DIVERGED */
+bool consensus_has_diverged(const struct consensus *consensus, uint64_t node);    /* that member has sent it */
 /* Sends a frame to another node; false: dropped. */
 bool consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_lane lane, enum cluster_frame type,
                           struct bytes payload);

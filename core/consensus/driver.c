@@ -378,7 +378,8 @@ bool consensus_reaches(const struct consensus *consensus, uint64_t node)
     return consensus->transport != NULL && transport_is_up(consensus->transport, node, LANE_CONTROL);
 }
 
-bool consensus_receive(struct consensus *consensus, const struct hello *remote, struct bytes payload, struct error *err)
+bool consensus_receive(struct consensus *consensus, struct transport_link link, const struct hello *remote,
+                       struct bytes payload, struct error *err)
 {
     struct raft_message message;
     bool has_diverged = false;
@@ -391,7 +392,7 @@ bool consensus_receive(struct consensus *consensus, const struct hello *remote, 
         return true; /* addressed to this node before its disk was emptied */
     status = raft_step(consensus->raft, &message, &has_diverged);
     if (has_diverged && consensus_member(consensus, remote->node) != NULL)
-        losses_diverged(consensus, remote->name, message.term);
+        losses_diverged(consensus, link, remote->name, message.term);
     if (message.type == RAFT_HEARTBEAT || message.type == RAFT_HEARTBEAT_RESPONSE)
         losses_look(consensus);
     if (status == STATUS_INVALID || status == STATUS_CORRUPT) {

@@ -12,9 +12,10 @@ enum cluster_frame {
     FRAME_BEAT_ANSWER = 22,
     FRAME_OUTPUT_WANTED = 23, /* asks for the output of a run on the receiver */
     FRAME_OUTPUT = 24,
-    FRAME_COME = 25,   /* the sender's cluster invites a node that founded its own cluster */
-    FRAME_COMES = 26,  /* the answer to FRAME_COME */
-    FRAME_PASSED = 27, /* a client's request that the receiver is to answer, with FRAME_OUTPUT */
+    FRAME_COME = 25,     /* the sender's cluster invites a node that founded its own cluster */
+    FRAME_COMES = 26,    /* the answer to FRAME_COME */
+    FRAME_PASSED = 27,   /* a client's request that the receiver is to answer, with FRAME_OUTPUT */
+    FRAME_DIVERGED = 28, /* the sender ends, because it has committed entries that the receiver lacks */
 };
 
 #endif

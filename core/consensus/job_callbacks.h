@@ -5,6 +5,14 @@
 
 #include "state/state.h"
 
+/* Another cluster of the same origin (membership/origin.h). Texts are borrowed until the next turn of the loop. */
+struct twin {
+    const char *node, *address; /* of one of its nodes */
+    int64_t running_since_ms;   /* 0: it holds its jobs */
+    bool has_precedence;        /* it has run jobs for longer than this cluster, which must not decide runs */
+    bool is_confirmed;          /* it was met after the last hold had ended, so this cluster must hold its jobs */
+};
+
 /* Callbacks of the scheduler. */
 struct leader_ops {
     /* Changes of an applied transaction, on every node, before the waiting proposers are answered. */
@@ -24,6 +32,7 @@ struct leader_ops {
      * has something to do. */
     bool (*hold)(void *arg, const char *node, bool is_held);
     bool (*is_busy)(void *arg, const char *node); /* the member has runs */
+    void (*twin)(void *arg);                      /* on any node: a node of a twin has introduced itself; may be NULL */
     void *arg;
 };
 

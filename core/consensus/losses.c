@@ -56,12 +56,29 @@ void losses_look(struct consensus *consensus)
     look_at_peers(&consensus->losses, &status);
 }
 
-_Noreturn void losses_diverged(const struct consensus *consensus, const char *other, uint64_t term)
+_Noreturn void losses_diverged(const struct consensus *consensus, struct transport_link link, const char *other,
+                               uint64_t term)
 {
     LOG_ERROR("this node has committed entries that the leader lacks: it stops, and keeps its data",
               LOG_STRING("leader", other), LOG_U64("term", term), LOG_U64("commit_index", raft_commit(consensus->raft)),
               LOG_STRING("data_dir", consensus->config.dirs->data.path),
               LOG_HINT("the disks of other nodes probably went back, and this one has the newer data: do not delete "
                        "it; see docs/backup.md, \"A disk went back\""));
+    (void)transport_answer(consensus->transport, link, FRAME_DIVERGED, (struct bytes){"", 0}); /* it may be lost */
+    transport_flush(consensus->transport);
     _exit(EXIT_DIVERGED);
+}
+
+void consensus_diverged(struct consensus *consensus, const struct hello *remote)
+{
+    consensus->losses.diverged = remote->node;
+    LOG_ERROR("a member has committed entries that this node lacks, and has stopped: this cluster has lost changes, "
+              "and may repeat runs",
+              LOG_STRING("node", remote->name),
+              LOG_HINT("do not delete the data of that node; see docs/backup.md, \"A disk went back\""));
+}
+
+bool consensus_has_diverged(const struct consensus *consensus, uint64_t node)
+{
+    return consensus->losses.diverged == node;
 }

@@ -3,6 +3,7 @@
 #define CHRONOS_CONSENSUS_LOSSES_H
 
 #include "raft/raft.h"
+#include "transport/transport.h"
 
 struct consensus;
 
@@ -10,11 +11,14 @@ struct losses {
     bool is_logged;                    /* of this node */
     uint64_t logged[RAFT_MEMBERS_MAX]; /* raft ids of other members that are being repaired */
     uint32_t logged_count;
+    uint64_t diverged; /* raft id of the last member that ended with entries that this node lacks; 0: none */
 };
 
 /* After a message of another node. Logs the beginning and the end of each repair once. */
 void losses_look(struct consensus *consensus);
-/* Ends the process at once, so that it answers no further read. `other`: the name of the leader. */
-_Noreturn void losses_diverged(const struct consensus *consensus, const char *other, uint64_t term);
+/* Tells the leader, and ends the process at once, so that it answers no further read. `other`: the name of the leader.
+ */
+_Noreturn void losses_diverged(const struct consensus *consensus, struct transport_link link, const char *other,
+                               uint64_t term);
 
 #endif

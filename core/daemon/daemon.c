@@ -21,6 +21,7 @@
 #include "cluster/node.h"
 #include "daemon/bus_error.h"
 #include "daemon/crash_handlers.h"
+#include "daemon/drill.h"
 #include "daemon/job_review.h"
 #include "daemon/scheduler_loading.h"
 #include "daemon/leader.h"
@@ -38,7 +39,7 @@
 #include "state/level.h"
 #include "trace/trace.h"
 
-enum { WARN_INSECURE_MS = 60 * 60 * 1000 };
+enum { WARN_INSECURE_MS = 60 * 60 * 1000, DRILL_LOOK_MS = 20 };
 
 /* The parts start in the order of these members and stop in reverse order. */
 struct node {
@@ -60,7 +61,7 @@ struct node {
     struct api *api;
     struct http_server *server;
     uv_signal_t terminate, interrupt, hangup;
-    uv_timer_t insecure;
+    uv_timer_t insecure, drill;
     struct service service;
     struct starting starting;
     struct zone_watch zone_watch;
@@ -69,7 +70,7 @@ struct node {
     struct tls_files raft_tls;
     struct tokens *tokens; /* until the API takes ownership */
     struct keyring *keys;  /* of secret variables */
-    enum daemon_end end;
+    struct daemon_end end;
     const char *aside; /* DAEMON_BEGINS_ANEW: why the content of the data directory is moved aside */
     bool stopping;
 };
@@ -97,6 +98,7 @@ static void on_cluster_stopped(void *arg)
     close_handle((uv_handle_t *)&node->interrupt);
     close_handle((uv_handle_t *)&node->hangup);
     close_handle((uv_handle_t *)&node->insecure);
+    close_handle((uv_handle_t *)&node->drill);
     shutdown_handover_close(&node->handover);
     service_close(&node->service);
     zone_watch_close(&node->zone_watch);
@@ -147,14 +149,16 @@ static void begin_anew(struct node *node, const char *aside)
 {
     if (node->stopping)
         return; /* a user removed it: it does not rejoin */
-    node->end = DAEMON_BEGINS_ANEW;
+    node->end.why = DAEMON_BEGINS_ANEW;
     node->aside = aside;
     begin_stopping(node);
 }
 
-static void on_superseded(void *arg)
+static void on_superseded(void *arg, const char *address)
 {
-    begin_anew(arg, CLUSTER_ASIDE_RESTORE);
+    struct node *node = arg;
+    (void)snprintf(node->end.join, sizeof node->end.join, "%s", address); /* the transport limits it */
+    begin_anew(node, CLUSTER_ASIDE_RESTORE);
 }
 
 static void on_invited(void *arg)
@@ -167,7 +171,7 @@ static void on_second(void *arg)
     struct node *node = arg;
     if (node->stopping)
         return;
-    node->end = DAEMON_IS_SECOND;
+    node->end.why = DAEMON_IS_SECOND;
     begin_stopping(node);
 }
 
@@ -293,14 +297,27 @@ static enum status load_http_tls(struct node *node, struct error *err)
     return STATUS_OK;
 }
 
-static void warn_of_old_http_certificate(const struct node *node)
+/* Returns the time until the certificate expires, at most `limit_ms`. */
+static int64_t warn_of_expiry(const struct node *node, int64_t expires_s, const char *what, const char *file,
+                              int64_t limit_ms)
+{
+    const int64_t left_s = expires_s - node->clock->wall_ms(node->clock->arg) / 1000;
+    if (left_s <= 0)
+        LOG_WARN(what, LOG_STRING("file", file), LOG_HINT("write a new one there, and send SIGHUP"));
+    return left_s > 0 && left_s < limit_ms / 1000 ? left_s * 1000 : limit_ms;
+}
+
+/* Returns when to call it again: in an hour, or when a certificate expires. */
+static int64_t warn_of_old_certificates(const struct node *node)
 {
     struct http_stats stats;
     http_server_stats(node->server, &stats);
-    if (stats.certificate_expires_s <= node->clock->wall_ms(node->clock->arg) / 1000)
-        LOG_WARN("the certificate of the HTTP API has expired: clients refuse it",
-                 LOG_STRING("file", node->config->server.tls_cert_file),
-                 LOG_HINT("write a new one there, and send SIGHUP"));
+    int64_t next_ms = warn_of_expiry(node, stats.certificate_expires_s,
+                                     "the certificate of the HTTP API has expired: clients refuse it",
+                                     node->config->server.tls_cert_file, WARN_INSECURE_MS);
+    return warn_of_expiry(node, cluster_tls_expires_s(node->cluster),
+                          "this node's certificate for node links has expired: other nodes refuse new links",
+                          node->raft_tls.cert_file, next_ms);
 }
 
 static void reload_http_tls(struct node *node)
@@ -313,7 +330,6 @@ static void reload_http_tls(struct node *node)
                   LOG_ERROR_FIELD(&err));
     else
         LOG_INFO("certificate of the HTTP API read again; new connections use it");
-    warn_of_old_http_certificate(node);
 }
 
 static void warn_of_old_list(const struct node *node)
@@ -385,6 +401,8 @@ static void warn_of_backup_directory(const struct config *config)
                  LOG_HINT("create it, owned by the user of the node; a service may need ReadWritePaths="));
 }
 
+static void warn_insecure(uv_timer_t *timer);
+
 /* SIGHUP comes from log rotation after it has renamed the file, and from users who have changed the tokens or the
  * configuration. */
 static void on_hangup(uv_signal_t *handle, int number)
@@ -392,10 +410,17 @@ static void on_hangup(uv_signal_t *handle, int number)
     struct node *node = handle->data;
     struct error err;
     (void)number;
+    if (node->restore.drill != DRILL_NONE) { /* its terminal was closed */
+        if (!node->stopping)
+            begin_stopping(node);
+        return;
+    }
     reload_tokens(node);
     reload_secret_keys(node);
     reload_tls(node);
     reload_http_tls(node);
+    if (uv_is_active((uv_handle_t *)&node->insecure) && !node->stopping)
+        (void)uv_timer_start(&node->insecure, warn_insecure, (uint64_t)warn_of_old_certificates(node), 0);
     if (!node->stopping)
         zone_watch_look(&node->zone_watch);
     if (reopen_log(node->config, &err) != STATUS_OK)
@@ -424,7 +449,7 @@ static void warn_insecure(uv_timer_t *timer)
         LOG_WARN("insecure: links between nodes are neither encrypted nor authenticated",
                  LOG_STRING("address", config->cluster_raft.address), LOG_HINT("set cluster.raft.tls on all nodes"));
     warn_of_old_list(node);
-    warn_of_old_http_certificate(node);
+    (void)uv_timer_start(timer, warn_insecure, (uint64_t)warn_of_old_certificates(node), 0); /* cannot fail */
 }
 
 /* Logged once, because this is the state of a node without a configuration. */
@@ -434,6 +459,19 @@ static void warn_of_open_shell(const struct config *config)
         LOG_WARN(
             "insecure: every account of this machine can run commands as this node, since the HTTP API asks for no token",
             LOG_HINT("set auth.tokens_file; `chronosctl token generate NAME` makes a token and its line"));
+}
+
+/* --- a drill --- */
+
+static void look_at_drill(uv_timer_t *timer)
+{
+    struct node *node = timer->data;
+    if (!node->leader.leads || node->stopping)
+        return;
+    (void)uv_timer_stop(timer); /* cannot fail */
+    drill_report(node->config, node->restore.file);
+    if (node->restore.drill == DRILL_ENDS)
+        begin_stopping(node);
 }
 
 /* --- starting --- */
@@ -476,14 +514,17 @@ static enum status start_signals(struct node *node, struct error *err)
     failed |= uv_signal_init(&node->loop, &node->interrupt);
     failed |= uv_signal_init(&node->loop, &node->hangup);
     failed |= uv_timer_init(&node->loop, &node->insecure);
-    node->terminate.data = node->interrupt.data = node->hangup.data = node->insecure.data = node;
+    failed |= uv_timer_init(&node->loop, &node->drill);
+    node->terminate.data = node->interrupt.data = node->hangup.data = node->insecure.data = node->drill.data = node;
     failed |= uv_signal_start(&node->terminate, on_stop_signal, SIGTERM);
     failed |= uv_signal_start(&node->interrupt, on_stop_signal, SIGINT);
     failed |= uv_signal_start(&node->hangup, on_hangup, SIGHUP);
     if (failed == 0 &&
         (config_http_is_open(node->config) || config_http_is_plain(node->config) || config_raft_is_open(node->config) ||
-         node->raft_tls.crl_file != NULL || node->config->server.tls_cert_file != NULL))
-        failed = uv_timer_start(&node->insecure, warn_insecure, 0, WARN_INSECURE_MS);
+         node->raft_tls.cert_file != NULL || node->config->server.tls_cert_file != NULL))
+        failed = uv_timer_start(&node->insecure, warn_insecure, 0, 0);
+    if (failed == 0 && node->restore.drill != DRILL_NONE)
+        failed = uv_timer_start(&node->drill, look_at_drill, DRILL_LOOK_MS, DRILL_LOOK_MS);
     return failed == 0 ? STATUS_OK : error_set(err, STATUS_INTERNAL, "install signal handlers");
 }
 
@@ -567,8 +608,13 @@ static enum status open_scheduler(struct node *node, struct error *err)
     if (status != STATUS_OK)
         return status;
     scheduler_loading_start(&node->scheduler_loading, node->scheduler, cluster_state(node->cluster));
-    node->leader = (struct leader){
-        .scheduler = node->scheduler, .cluster = node->cluster, .clock = node->clock, .keys = node->keys};
+    node->leader = (struct leader){.scheduler = node->scheduler,
+                                   .cluster = node->cluster,
+                                   .clock = node->clock,
+                                   .keys = node->keys,
+                                   .hold = {.cluster = node->cluster},
+                                   .holds_slots = node->restore.drill != DRILL_NONE};
+    twin_hold_read(&node->leader.hold);
     return status;
 }
 
@@ -582,7 +628,11 @@ static enum status open_backups(struct node *node, struct error *err)
                                           .timezone = config->scheduler.timezone,
                                           .directory = config->backup.directory,
                                           .command = config->backup.command,
-                                          .keep = config->backup.keep};
+                                          .keep = config->backup.keep,
+                                          .is_drilled = config->backup.drill,
+                                          .config_file = node->sources->file,
+                                          .data_dir = config->cluster.data_dir,
+                                          .min_free_bytes = config->storage.min_free_bytes};
     backup_job_init(&node->leader.backup, &node->backup, node->cluster, node->scheduler);
     if (config->backup.schedule == NULL)
         return STATUS_OK;
@@ -668,6 +718,7 @@ static enum status open_server(struct node *node, struct error *err)
         .trace = node->trace,
         .keys = node->keys,
         .started_ms = node->clock->wall_ms(node->clock->arg),
+        .is_drill = node->restore.drill != DRILL_NONE,
     };
     enum status status = api_new(&api, &node->api, err);
     if (status != STATUS_OK)
@@ -722,7 +773,9 @@ static void publish_http(const struct node *node, int port)
 static enum status listen_all(struct node *node, struct error *err)
 {
     int port = 0;
-    enum status status = http_server_listen(node->server, node->config->server.http_address, &port, err);
+    const bool has_port = node->config->server.http_address[0] != '\0'; /* a drill may have none */
+    enum status status =
+        has_port ? http_server_listen(node->server, node->config->server.http_address, &port, err) : STATUS_OK;
     if (status != STATUS_OK)
         return error_wrap(err, "server.http.address");
     publish_http(node, port);
@@ -731,8 +784,9 @@ static enum status listen_all(struct node *node, struct error *err)
         if (status != STATUS_OK)
             return error_wrap(err, "server.http.unix_socket");
     }
-    LOG_INFO("listening", LOG_STRING("address", node->config->server.http_address), LOG_INT("port", port),
-             LOG_STRING("protocol", node->config->server.tls_cert_file != NULL ? "https" : "http"));
+    if (has_port)
+        LOG_INFO("listening", LOG_STRING("address", node->config->server.http_address), LOG_INT("port", port),
+                 LOG_STRING("protocol", node->config->server.tls_cert_file != NULL ? "https" : "http"));
     return STATUS_OK;
 }
 
@@ -794,7 +848,7 @@ static enum status release(struct node *node, struct error *err)
     trace_free(node->trace);
     cluster_free(node->cluster);
     scheduler_free(node->scheduler);
-    if (node->end == DAEMON_BEGINS_ANEW)
+    if (node->end.why == DAEMON_BEGINS_ANEW)
         status = cluster_move_aside(&node->cluster_config, node->aside, err);
     config_free(node->reloaded);
     plugins_unload(&node->plugins);
@@ -804,8 +858,8 @@ static enum status release(struct node *node, struct error *err)
 
 /* If the start fails half-way, the process ends: the kernel closes what was opened, and every store survives that. */
 enum status daemon_run(const struct config *config, const struct config_sources *sources,
-                       const struct daemon_restore *restore, config_report report, void *arg, enum daemon_end *ret_end,
-                       struct error *err)
+                       const struct daemon_restore *restore, config_report report, void *arg,
+                       struct daemon_end *ret_end, struct error *err)
 {
     static struct node node;
     static struct keyring *keys; /* stays until the process ends: a thread that was abandoned may use it */

@@ -13,11 +13,15 @@
 static void on_changes(void *arg, const struct state_changes *changes, struct state_position applied)
 {
     struct leader *leader = arg;
+    bool has_resources = false;
     for (uint32_t i = 0; i < changes->count; i++) {
+        has_resources |= changes->items[i].kind == CHANGE_RESOURCE;
         scheduler_change(leader->scheduler, &changes->items[i]);
         if (changes->items[i].kind == CHANGE_NODE || changes->items[i].kind == CHANGE_NODE_GONE)
             backup_job_nodes_changed(&leader->backup);
     }
+    if (has_resources)
+        twin_hold_read(&leader->hold);
     api_changes(leader->api, changes, applied);
     if (leader->trace != NULL && leader->leads)
         trace_changes(leader->trace, cluster_state(leader->cluster), changes);
@@ -71,6 +75,7 @@ static void on_reload(void *arg)
     }
     if (status != STATUS_OK)
         fatal("the state that a snapshot brought cannot be read", &err);
+    twin_hold_read(&leader->hold);
 }
 
 static void on_lead(void *arg, bool leading)
@@ -143,7 +148,12 @@ static int64_t on_run(void *arg, int64_t now)
         return INT64_MAX;
     if (!cluster_clock_agrees(leader->cluster))
         return now + REFUSED_RETRY_MS; /* no slot is due by a wrong clock; the next heartbeat calls earlier */
+    if (twin_hold_step(&leader->hold))
+        return now + REFUSED_RETRY_MS;
     cluster_status_get(leader->cluster, &cluster);
+    if (cluster.disk != DISK_OK && !leader->was_disk_low)
+        scheduler_sweep_soon(leader->scheduler);
+    leader->was_disk_low = cluster.disk != DISK_OK;
     int64_t look = follow_clock(leader, &cluster, now);
     uint32_t count = scheduler_run(leader->scheduler, now, cluster.disk != DISK_CRITICAL, &commands);
     for (uint32_t i = 0; i < count; i++)
@@ -229,6 +239,12 @@ static bool on_watch(void *arg)
     return count > 0;
 }
 
+static void on_twin(void *arg)
+{
+    struct leader *leader = arg;
+    (void)twin_hold_step(&leader->hold); /* the leader's own step waits */
+}
+
 struct leader_ops leader_ops(struct leader *leader)
 {
     return (struct leader_ops){.changes = on_changes,
@@ -240,5 +256,6 @@ struct leader_ops leader_ops(struct leader *leader)
                                .watch = on_watch,
                                .hold = on_hold,
                                .is_busy = on_busy,
+                               .twin = on_twin,
                                .arg = leader};
 }

@@ -8,6 +8,7 @@
 #include "cluster/cluster.h"
 #include "cluster/node.h"
 #include "daemon/outage_watch.h"
+#include "daemon/twin_hold.h"
 #include "scheduler/scheduler.h"
 
 struct leader {
@@ -19,6 +20,8 @@ struct leader {
     bool leads;
     const struct clock *clock;
     struct backup_job backup;
+    bool was_disk_low;
+    struct twin_hold hold;
     struct outage_watch outages;
     bool holds_slots; /* this node is alone and stops: its next start decides the slots that are due */
 };

@@ -14,6 +14,7 @@
 #include "base/process_start.h"
 #include "config/config.h"
 #include "daemon/daemon.h"
+#include "daemon/drill.h"
 #include "daemon/options.h"
 #include "daemon/startup_checks.h"
 #include "daemon/store_check_command.h"
@@ -22,7 +23,7 @@
 #include "daemon/store_repair_command.h"
 
 enum { EXIT_USAGE = 2, EXIT_DATA = 65, EXIT_CONFIG = 78, EXIT_SECOND_CLUSTER = 79 };
-enum { PATH_SIZE = 4096, HEAP_ARENAS = 2 };
+enum { PATH_SIZE = 4096, HEAP_ARENAS = 2, ARGUMENTS_MAX = 256 };
 
 extern char **environ;
 
@@ -143,10 +144,11 @@ static bool find_directory(struct options *options)
 
 static bool use_directory(const struct options *options, const struct config *config)
 {
-    return options->action == ACTION_STORE_CONVERT  ? store_convert_directory(config, options->to, print_problem)
-           : options->action == ACTION_STORE_REPAIR ? store_repair_directory(config, options->to, print_problem)
-           : options->action == ACTION_STORE_DUMP   ? store_dump(config, print_problem)
-                                                    : store_check_directory(config, print_problem);
+    return options->action == ACTION_STORE_CONVERT ? store_convert_directory(config, options->to, print_problem)
+           : options->action == ACTION_STORE_REPAIR
+               ? store_repair_directory(config, options->to, options->as_restore, print_problem)
+           : options->action == ACTION_STORE_DUMP ? store_dump(config, print_problem)
+                                                  : store_check_directory(config, print_problem);
 }
 
 /* A snapshot needs no configuration. A directory is read with the backend that wrote it and the options in the
@@ -182,21 +184,25 @@ static int use_store(struct options *options)
 
 /* Starts the program again, with an empty data directory: the node asks a cluster to admit it, and neither creates nor
  * restores one. */
-static int begin_anew(char **argv)
+static int begin_anew(char **argv, const char *join)
 {
-    char **to = argv;
-    for (char **from = argv; *from != NULL; from++) {
+    char option[sizeof "--join=" + NODE_ADDRESS_MAX], *words[ARGUMENTS_MAX + 2], **to = words;
+    for (char **from = argv; *from != NULL && to < words + ARGUMENTS_MAX; from++) {
         bool is_dropped = strcmp(*from, "--bootstrap") == 0 || strcmp(*from, "--restore-catch-up") == 0 ||
-                          strncmp(*from, "--restore-snapshot", strlen("--restore-snapshot")) == 0;
+                          strncmp(*from, "--restore-snapshot", strlen("--restore-snapshot")) == 0 ||
+                          strncmp(*from, "--join=", strlen("--join=")) == 0;
         if (is_dropped && strcmp(*from, "--restore-snapshot") == 0 && from[1] != NULL)
             from++;
         else if (!is_dropped)
             *to++ = *from;
     }
+    (void)snprintf(option, sizeof option, "--join=%s", join); /* fits */
+    if (join[0] != '\0')
+        *to++ = option;
     *to = NULL;
     process_start_restore();
     if (setenv("CHRONOS_CLUSTER_RAFT_BOOTSTRAP", "false", 1) == 0)
-        (void)execv("/proc/self/exe", argv); /* returns only if it fails */
+        (void)execv("/proc/self/exe", words); /* returns only if it fails */
     (void)fprintf(stderr, "chronos: cannot start again: %s\n", strerror(errno));
     return EXIT_FAILURE;
 }
@@ -254,13 +260,17 @@ static int run(const struct options *options, const struct config *config, char 
 {
     struct error err;
     int count = 0;
-    enum daemon_end end = DAEMON_STOPPED;
-    const struct daemon_restore restore = {options->restore_file, options->restore_catch_up};
+    struct daemon_end end = {.why = DAEMON_STOPPED};
+    const struct daemon_restore restore =
+        options->drill_file != NULL
+            ? (struct daemon_restore){.file = options->drill_file,
+                                      .drill = options->is_check ? DRILL_ENDS : DRILL_STAYS}
+            : (struct daemon_restore){.file = options->restore_file, .catch_up = options->restore_catch_up};
     const struct config_sources sources = sources_of(options);
     if (daemon_run(config, &sources, &restore, print_problem, &count, &end, &err) == STATUS_OK)
-        return end == DAEMON_BEGINS_ANEW ? begin_anew(argv)
-               : end == DAEMON_IS_SECOND ? EXIT_SECOND_CLUSTER
-                                         : EXIT_SUCCESS;
+        return end.why == DAEMON_BEGINS_ANEW ? begin_anew(argv, end.join)
+               : end.why == DAEMON_IS_SECOND ? EXIT_SECOND_CLUSTER
+                                             : EXIT_SUCCESS;
     if (count > 0) /* problems of the configuration, already reported */
         return EXIT_CONFIG;
     (void)fprintf(stderr, "chronos: cannot start: %s\n", err.message);
@@ -268,6 +278,43 @@ static int run(const struct options *options, const struct config *config, char 
         return EXIT_CONFIG;
     bool is_data = err.code == STATUS_CORRUPT || err.code == STATUS_NOT_IMPLEMENTED; /* or a newer version's */
     return is_data ? EXIT_DATA : EXIT_FAILURE;
+}
+
+/* The node founds no cluster, and asks that address before its own peers. */
+static int run_joining(const struct options *options, const struct config *given, char **argv)
+{
+    static char *peers[CONFIG_LIST_MAX], address[NODE_ADDRESS_MAX + 1];
+    static struct config config;
+    uint32_t count = 0;
+    (void)snprintf(address, sizeof address, "%s", options->join); /* options_parse has checked it */
+    peers[count++] = address;
+    for (uint32_t i = 0; i < given->cluster_raft.peer_count && count < CONFIG_LIST_MAX; i++)
+        if (strcmp(given->cluster_raft.peers[i], address) != 0)
+            peers[count++] = given->cluster_raft.peers[i];
+    config = *given;
+    config.cluster_raft.peers = peers;
+    config.cluster_raft.peer_count = count;
+    config.cluster_raft.bootstrap = false;
+    config.cluster_raft.bootstrap_expect = 0;
+    return run(options, &config, argv);
+}
+
+static int run_drill(const struct options *options, const struct config *config, char **argv)
+{
+    static struct drill drill;
+    struct error err;
+    const enum drill_access access = options->is_check                              ? DRILL_CLOSED
+                                     : options_sets(options, "server.http.address") ? DRILL_SOCKET_HTTP
+                                                                                    : DRILL_SOCKET;
+    if (drill_begin(&drill, config, access, &err) != STATUS_OK) {
+        (void)fprintf(stderr, "chronos: cannot start: %s\n", err.message);
+        return EXIT_FAILURE;
+    }
+    if (!options_sets(options, "logging.level"))
+        drill.config.logging.level = LOG_LEVEL_WARN;
+    int code = run(options, &drill.config, argv);
+    drill_end(&drill);
+    return code;
 }
 
 int main(int argc, char **argv)
@@ -300,9 +347,11 @@ int main(int argc, char **argv)
     struct config *config = load(&options);
     if (config == NULL)
         return EXIT_CONFIG;
-    int code = options.action == ACTION_PRINT             ? print(config, options.print)
-               : options.action == ACTION_CONFIG_VALIDATE ? validate(&options, config)
-                                                          : run(&options, config, argv);
+    int code = options.action == ACTION_PRINT                                 ? print(config, options.print)
+               : options.action == ACTION_CONFIG_VALIDATE                     ? validate(&options, config)
+               : options.drill_file != NULL                                   ? run_drill(&options, config, argv)
+               : options.join != NULL && config->cluster_raft.address != NULL ? run_joining(&options, config, argv)
+                                                                              : run(&options, config, argv);
     config_free(config);
     return code;
 }

@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "base/address.h"
 #include "base/json.h"
+#include "base/limits.h"
 
 const char options_help[] =
     "Usage: chronos [OPTION]...\n"
@@ -10,7 +12,7 @@ const char options_help[] =
     "       chronos store check DIRECTORY|SNAPSHOT [-f FILE]\n"
     "       chronos store convert --to lmdb|sqlite [DIRECTORY] [-f FILE]\n"
     "       chronos store dump [DIRECTORY] [-f FILE]\n"
-    "       chronos store repair --to NEW_DIRECTORY [DIRECTORY] [-f FILE]\n"
+    "       chronos store repair --to NEW_DIRECTORY [--as-restore] [DIRECTORY] [-f FILE]\n"
     "\n"
     "Runs a node of Chronos, the distributed cron. Without a configuration file, the node listens on\n"
     "127.0.0.1:8080 and stores its data in ./chronos-data.\n"
@@ -20,10 +22,16 @@ const char options_help[] =
     "  --http-address ADDRESS    address of the HTTP API (server.http.address): 127.0.0.1:8080\n"
     "  --log-level LEVEL         debug, info, warn or error (logging.level)\n"
     "  --bootstrap               found a new cluster if the data directory is empty\n"
+    "  --join ADDRESS            found no cluster, and ask this node, too, for admission. A node sets\n"
+    "                            it by itself when it starts again to join a restored cluster\n"
     "  --restore-snapshot FILE   found a new cluster with the data of a snapshot; old data is moved\n"
     "                            aside. A second start with the same file does nothing\n"
     "  --restore-catch-up        with --restore-snapshot: treat times since the snapshot as missed,\n"
     "                            by the policies of the jobs\n"
+    "  --drill FILE              start from a snapshot in a temporary directory ($TMPDIR), without\n"
+    "                            executors, notifiers and node links. Listens on a Unix socket, and\n"
+    "                            on a port only with --http-address\n"
+    "  --check                   with --drill: exit when the snapshot is restored\n"
     "  --print KEY               print an option of an executor, one element a line, and exit:\n"
     "                            executors.shell.allowed_users\n"
     "  --version                 print the version\n"
@@ -33,7 +41,8 @@ const char options_help[] =
     "store check reads the data directory of a stopped node, or a snapshot, and names what is damaged.\n"
     "store convert moves a stopped node to another storage backend. store dump prints its state as\n"
     "lines of JSON, without secrets. store repair makes a new data directory from what is intact in a\n"
-    "damaged one, and says what is lost. Without DIRECTORY, these three take cluster.data_dir.\n"
+    "damaged one, and says what is lost; with --as-restore it begins a new cluster that runs no past due\n"
+    "time. Without DIRECTORY, these three take cluster.data_dir.\n"
     "\n"
     "The environment can set every key of the configuration: CHRONOS_SERVER_HTTP_ADDRESS is\n"
     "server.http.address.\n"
@@ -52,8 +61,8 @@ static const struct {
 };
 
 static const char *const known_options[] = {
-    "--config",    "--data-dir",         "--http-address",     "--log-level", "--version", "--help",
-    "--bootstrap", "--restore-snapshot", "--restore-catch-up", "--print",     NULL};
+    "--config",           "--data-dir",         "--http-address", "--log-level", "--version", "--help", "--bootstrap",
+    "--restore-snapshot", "--restore-catch-up", "--print",        "--drill",     "--check",   "--join", NULL};
 
 static enum status unknown(const char *argument, struct error *err)
 {
@@ -73,7 +82,7 @@ static const char *value_of(const char *name, int argc, char **argv, int *i, boo
         return NULL;
     if (argv[*i][size] == '=')
         return argv[*i] + size + 1;
-    if (*i + 1 == argc) {
+    if (*i + 1 == argc || strncmp(argv[*i + 1], "--", 2) == 0) {
         *ret_missing = true;
         return "";
     }
@@ -113,7 +122,7 @@ static const struct {
     {"check", "chronos store check DIRECTORY|SNAPSHOT [-f FILE]", ACTION_STORE_CHECK},
     {"convert", "chronos store convert --to lmdb|sqlite [DIRECTORY] [-f FILE]", ACTION_STORE_CONVERT},
     {"dump", "chronos store dump [DIRECTORY] [-f FILE]", ACTION_STORE_DUMP},
-    {"repair", "chronos store repair --to NEW_DIRECTORY [DIRECTORY] [-f FILE]", ACTION_STORE_REPAIR},
+    {"repair", "chronos store repair --to NEW_DIRECTORY [--as-restore] [DIRECTORY] [-f FILE]", ACTION_STORE_REPAIR},
 };
 enum { STORE_COMMANDS = sizeof store_commands / sizeof store_commands[0] };
 
@@ -152,6 +161,8 @@ static enum status parse_store(int argc, char **argv, struct options *options, s
             options->config_file = config;
         else if (to != NULL)
             options->to = to;
+        else if (options->action == ACTION_STORE_REPAIR && strcmp(argv[i], "--as-restore") == 0)
+            options->as_restore = true;
         else if (argv[i][0] != '-' && options->path == NULL)
             options->path = argv[i];
         else
@@ -171,6 +182,12 @@ static enum status parse_one(int argc, char **argv, int *i, struct options *opti
     const char *restore = value == NULL ? value_of("--restore-snapshot", argc, argv, i, &missing) : NULL;
     if (restore != NULL)
         options->restore_file = value = restore;
+    const char *drill = value == NULL ? value_of("--drill", argc, argv, i, &missing) : NULL;
+    if (drill != NULL)
+        options->drill_file = value = drill;
+    const char *join = value == NULL ? value_of("--join", argc, argv, i, &missing) : NULL;
+    if (join != NULL)
+        options->join = value = join;
     const char *print = value == NULL ? value_of("--print", argc, argv, i, &missing) : NULL;
     if (print != NULL) {
         options->print = value = print;
@@ -188,6 +205,8 @@ static enum status parse_one(int argc, char **argv, int *i, struct options *opti
         return STATUS_OK;
     if (strcmp(name, "--restore-catch-up") == 0)
         options->restore_catch_up = true;
+    else if (strcmp(name, "--check") == 0)
+        options->is_check = true;
     else if (strcmp(name, "--bootstrap") == 0 && options->override_count < OPTION_OVERRIDES_MAX)
         options->overrides[options->override_count++] =
             (struct config_override){.key = "cluster.raft.bootstrap", .value = "true", .source = name};
@@ -197,6 +216,31 @@ static enum status parse_one(int argc, char **argv, int *i, struct options *opti
         options->action = ACTION_HELP;
     else
         return unknown(name, err);
+    return STATUS_OK;
+}
+
+bool options_sets(const struct options *options, const char *key)
+{
+    for (uint32_t i = 0; i < options->override_count; i++)
+        if (strcmp(options->overrides[i].key, key) == 0)
+            return true;
+    return false;
+}
+
+static enum status check_together(const struct options *options, struct error *err)
+{
+    struct address address;
+    if (options->join != NULL && (strlen(options->join) > NODE_ADDRESS_MAX ||
+                                  address_split(options->join, &address) != NULL || !address_is_callable(&address)))
+        return error_set(err, STATUS_INVALID, "--join takes the address of a node's link, as in 10.0.0.1:7000");
+    if (options->restore_catch_up && options->restore_file == NULL)
+        return error_set(err, STATUS_INVALID, "--restore-catch-up needs --restore-snapshot FILE");
+    if (options->drill_file == NULL)
+        return options->is_check ? error_set(err, STATUS_INVALID, "--check needs --drill FILE") : STATUS_OK;
+    if (options->restore_file != NULL)
+        return error_set(err, STATUS_INVALID, "--drill names the snapshot itself: leave out --restore-snapshot");
+    if (options_sets(options, "cluster.data_dir"))
+        return error_set(err, STATUS_INVALID, "--drill never uses --data-dir; set TMPDIR to choose its disk");
     return STATUS_OK;
 }
 
@@ -211,8 +255,8 @@ enum status options_parse(int argc, char **argv, struct options *ret, struct err
     else
         for (int i = 1; i < argc && status == STATUS_OK; i++)
             status = parse_one(argc, argv, &i, &options, err);
-    if (status == STATUS_OK && options.restore_catch_up && options.restore_file == NULL)
-        status = error_set(err, STATUS_INVALID, "--restore-catch-up needs --restore-snapshot FILE");
+    if (status == STATUS_OK)
+        status = check_together(&options, err);
     if (status == STATUS_OK)
         *ret = options;
     return status;

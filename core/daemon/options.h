@@ -28,10 +28,16 @@ struct options {
     uint32_t override_count;
     const char *restore_file; /* --restore-snapshot; NULL: not given */
     bool restore_catch_up;
+    const char *drill_file; /* --drill; NULL: not given */
+    const char *join;       /* --join; NULL: not given */
+    bool is_check;          /* --check: the drill ends by itself */
+    bool as_restore;        /* STORE_REPAIR */
 };
 
 /* INVALID with a message that names the argument and the nearest known one. Strings are borrowed from argv. */
 must_use enum status options_parse(int argc, char **argv, struct options *ret, struct error *err);
+/* The key was set on the command line. */
+bool options_sets(const struct options *options, const char *key);
 extern const char options_help[];
 
 #endif

@@ -87,7 +87,7 @@ static void print_next(const struct config *config, const char *to, const struct
                      daemon_log_dir(config));
 }
 
-static enum status repair(const struct config *config, const struct plugins *plugins, const char *to,
+static enum status repair(const struct config *config, const struct plugins *plugins, const char *to, bool as_restore,
                           struct store_repaired *ret, struct error *err)
 {
     const struct store_repair_config repairing = {.from = {.data_dir = config->cluster.data_dir,
@@ -96,12 +96,13 @@ static enum status repair(const struct config *config, const struct plugins *plu
                                                            .backend_options = config->storage.options,
                                                            .clock = &clock_system},
                                                   .to = to,
+                                                  .as_restore = as_restore,
                                                   .node_id = config->cluster.node_id};
     enum status status = store_owner_check(config->cluster.data_dir, "repair", err);
     return status == STATUS_OK ? store_repair(&repairing, print_damage, NULL, ret, err) : status;
 }
 
-bool store_repair_directory(const struct config *config, const char *to, config_report report)
+bool store_repair_directory(const struct config *config, const char *to, bool as_restore, config_report report)
 {
     struct plugins plugins;
     struct store_repaired repaired;
@@ -114,7 +115,7 @@ bool store_repair_directory(const struct config *config, const char *to, config_
             report(&told, err.message);
         return false;
     }
-    status = repair(config, &plugins, to, &repaired, &err);
+    status = repair(config, &plugins, to, as_restore, &repaired, &err);
     if (status == STATUS_OK) {
         print_saved(&repaired);
         print_lost(&repaired);

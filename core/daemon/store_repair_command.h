@@ -5,6 +5,6 @@
 #include "config/config.h"
 
 /* False: there is no new data directory; `report` has got the reason. */
-bool store_repair_directory(const struct config *config, const char *to, config_report report);
+bool store_repair_directory(const struct config *config, const char *to, bool as_restore, config_report report);
 
 #endif

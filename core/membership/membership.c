@@ -20,6 +20,7 @@ enum status membership_open(const struct membership_config *config, struct membe
     if (membership == NULL)
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
     membership->config = *config;
+    origin_follow(membership, false);
     peers_describe_self(membership);
     membership_read_state(membership);
     *ret = membership;
@@ -33,7 +34,20 @@ void membership_free(struct membership *membership)
 
 void membership_begin(struct membership *membership)
 {
+    searching_begin(membership);
     founding_begin(membership);
+    membership_follow(membership);
+}
+
+void membership_led(struct membership *membership, bool is_led)
+{
+    searching_follow(membership, is_led);
+    origin_follow(membership, is_led);
+}
+
+bool membership_is_held(const struct membership *membership)
+{
+    return membership->origin.is_held;
 }
 
 void membership_replaced(struct membership *membership)
@@ -53,7 +67,7 @@ void membership_look(struct membership *membership)
 
 bool membership_may_campaign(const struct membership *membership)
 {
-    return !membership_is_superseded(membership);
+    return !origin_is_superseded(membership) && !searching_delays_election(membership);
 }
 
 bool membership_expire(struct membership *membership, uint64_t now_ns)

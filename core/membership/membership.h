@@ -29,7 +29,7 @@ struct membership_config {
     struct applier *applier;
     const struct leader_ops *leader; /* borrowed until membership_free; may be filled later */
     /* See struct cluster_config. NULL: the node keeps its cluster. */
-    void (*superseded)(void *arg);
+    void (*superseded)(void *arg, const char *address);
     void (*second)(void *arg);
     void (*invited)(void *arg);
     void *superseded_arg; /* for these three callbacks */
@@ -40,6 +40,7 @@ must_use enum status membership_open(const struct membership_config *config, str
 void membership_free(struct membership *membership); /* accepts NULL; waiters get no answer */
 /* How this node introduces itself on new links. Borrowed. */
 const struct hello *membership_introduce(struct membership *membership);
+void membership_complete_introduction(const struct membership *membership, struct hello *self);
 void membership_publish_http(struct membership *membership, const char *address); /* before the first link */
 /* NULL: no links any more. Borrowed */
 void membership_connect(struct membership *membership, struct transport *transport);
@@ -60,6 +61,7 @@ void membership_link_up(struct membership *membership, struct transport_link lin
 void membership_link_down(struct membership *membership, struct transport_link link, const struct hello *remote,
                           bool is_dialled);
 void membership_reached_self(struct membership *membership, const char *address);
+void membership_probed(struct membership *membership, const char *address, const struct hello *remote);
 /* Handles FRAME_JOIN, FRAME_ADMITTED, FRAME_COME or FRAME_COMES; false and `err`: the frame is malformed. */
 must_use bool membership_receive(struct membership *membership, struct transport_link link, const struct hello *remote,
                                  bool is_dialled, enum cluster_frame type, struct bytes payload, struct error *err);
@@ -69,8 +71,10 @@ bool membership_is_peer(const struct membership *membership, const struct hello 
 /* --- events --- */
 /* The log has stored that this node belongs to the cluster. */
 void membership_entered(struct membership *membership, const struct id *cluster_id);
-void membership_read_state(struct membership *membership); /* the state's list of draining nodes has changed */
-void membership_replaced(struct membership *membership);   /* a snapshot has replaced the state */
+void membership_read_state(struct membership *membership);       /* the state's list of draining nodes has changed */
+void membership_replaced(struct membership *membership);         /* a snapshot has replaced the state */
+void membership_led(struct membership *membership, bool is_led); /* whether this node has a leader has changed */
+void membership_set_held(struct membership *membership, bool is_held); /* the cluster holds its jobs for a twin */
 /* The configuration may have changed: updates the list of links. Cheap if it has not. */
 void membership_follow(struct membership *membership);
 void membership_look(struct membership *membership);                    /* ten times a second */
@@ -78,7 +82,10 @@ bool membership_expire(struct membership *membership, uint64_t now_ns); /* true 
 void membership_abandon(struct membership *membership);
 
 /* --- status --- */
-/* False: another cluster was restored from a snapshot of this one, and this node waits for a leader. */
+/* False: no twin with a leader was met in the last seconds. */
+bool membership_twin(const struct membership *membership, struct twin *ret);
+bool membership_is_held(const struct membership *membership);
+/* False: this node waits for its peers, or a twin replaces its cluster. */
 bool membership_may_campaign(const struct membership *membership);
 /* The node leaves once its runs have ended. */
 bool membership_is_draining(const struct membership *membership, uint64_t node);

@@ -13,6 +13,7 @@
 #include "membership/own_address.h"
 #include "membership/removal.h"
 #include "membership/replacing.h"
+#include "membership/searching.h"
 #include "membership/voters.h"
 
 /* A node that has connected. It may be a leader whose log has not reached this node yet, or a member with a new
@@ -68,18 +69,12 @@ struct membership {
     struct removals removals;
     struct replacing replacing;
     struct voters voters;
-    struct superseded {
-        char by[NODE_NAME_MAX + 1]; /* node of a cluster that was restored from a snapshot of this one; "": none */
-        uint64_t first_ns, told_ns;
-    } superseded;
     struct moves { /* the last member that changed its address */
         uint64_t node, since_ns;
         uint32_t count;
     } moves;
-    /* A node of the cluster that this one was restored from has connected. */
-    struct origin {
-        uint64_t first_ns, told_ns, warned_ns;
-    } origin;
+    struct origin origin;
+    struct searching searching;
     uint64_t looks; /* calls of membership_look */
     struct founding founding;
 };
@@ -95,6 +90,7 @@ uint64_t membership_now_ns(const struct membership *membership); /* monotonic */
 int64_t membership_now_ms(const struct membership *membership);
 
 /* --- peers.c --- */
+bool peers_is_listed(const struct transport_peer *peers, uint32_t count, const char *address);
 void peers_describe_self(struct membership *membership);
 /* Reads from the state which cluster this one was restored from. */
 void peers_note_origin(struct membership *membership);

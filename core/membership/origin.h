@@ -1,4 +1,10 @@
-/* Clusters of which one was restored from a snapshot of the other. Loop thread. */
+/* Twins are two clusters of one origin: one was restored from a snapshot of the other, or both from snapshots of a
+ * third. They have the same jobs, so only one may run them. Their nodes learn of each other from introductions.
+ *
+ * - A node that has had no leader since its start joins the twin that was restored later, unless that one is held.
+ * - If both have a leader, the one that has run jobs for the shorter time without a break holds its jobs.
+ *
+ * Loop thread. */
 #ifndef CHRONOS_MEMBERSHIP_ORIGIN_H
 #define CHRONOS_MEMBERSHIP_ORIGIN_H
 
@@ -6,15 +12,24 @@
 
 struct membership;
 
-/* The node's cluster was restored from a snapshot of this one. */
-void membership_superseded(struct membership *membership, const struct hello *remote);
-/* The node belongs to the cluster that this one was restored from. If it stays connected, that cluster has a leader,
- * and every job runs twice. */
-void membership_origin_lives(struct membership *membership, const struct hello *remote);
-/* True if such a node is connected and this node has had no leader since its start: all nodes were stopped, as a
- * restore requires. Then it does not campaign, so that two nodes of the old cluster cannot restart it. A node that
- * has had a leader since its start may campaign. */
-bool membership_is_superseded(const struct membership *membership);
+struct origin {
+    struct hello twin;         /* the newest introduction of one of its nodes */
+    uint64_t first_ns, met_ns; /* of the meetings without a gap; met_ns 0: none */
+    uint64_t warned_ns;
+    int64_t running_since_ms; /* wall clock; 0: this cluster has not run jobs since the last break */
+    uint64_t leaderless_ns;   /* since when this node has no leader; 0: it has one */
+    bool is_held;
+    uint64_t released_ns; /* when the hold ended */
+};
+
+bool origin_is_twin(const struct hello *self, const struct hello *remote);
+void origin_met_twin(struct membership *membership, const struct hello *remote);
+/* Members pass on since when their cluster runs, so that a rolling restart is no break. */
+void origin_met_member(struct membership *membership, const struct hello *remote);
+void origin_follow(struct membership *membership, bool is_led);
+void origin_introduce(const struct membership *membership, struct hello *self); /* sets what changes over time */
+/* Such a node does not campaign, so that two nodes of the old cluster cannot start it again. */
+bool origin_is_superseded(const struct membership *membership);
 void origin_look(struct membership *membership); /* called ten times a second: a superseded node leaves its cluster */
 
 #endif

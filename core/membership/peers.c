@@ -7,6 +7,7 @@
 #include "membership/membership_internal.h"
 #include "membership/joining.h"
 #include "state/level.h"
+#include "state/restores.h"
 
 static const struct id *own_cluster(const struct membership *membership)
 {
@@ -39,31 +40,38 @@ static bool is_itself(const struct membership *membership, const struct hello *r
     return false; /* the transport sends `err` to the other node */
 }
 
-static bool is_restored_from(const struct hello *hello, const struct id *cluster)
+/* The caller gets this node's introduction, so that both learn of each other. */
+static bool admit_twin(struct membership *membership, const struct hello *remote, bool is_dialled, struct error *err)
 {
-    return !id_is_zero(cluster) && id_compare(&hello->restored_from, cluster) == 0 &&
-           id_compare(&hello->cluster_id, cluster) != 0;
+    origin_met_twin(membership, remote);
+    if (!is_dialled || membership_invites(membership, remote->name))
+        return true;
+    (void)error_set(err, STATUS_CONFLICT,
+                    "nodes \"%s\" and \"%s\" belong to different clusters of one origin: one of them was restored",
+                    membership->config.node_id, remote->name);
+    return false; /* the transport sends `err` to the other node */
 }
 
 bool membership_admit(struct membership *membership, const struct hello *remote, bool is_dialled, struct error *err)
 {
     bool is_member = !id_is_zero(own_cluster(membership)), is_guest = id_is_zero(&remote->cluster_id);
-    if (is_restored_from(remote, own_cluster(membership)))
-        membership_superseded(membership, remote);
+    if (is_member && !is_guest && origin_is_twin(&membership->self, remote))
+        return admit_twin(membership, remote, is_dialled, err);
     if (!is_itself(membership, remote, err))
         return false;
-    if (membership_is_peer(membership, remote) || (is_member && is_guest))
+    if (membership_is_peer(membership, remote)) {
+        searching_note_member(membership, remote);
+        origin_met_member(membership, remote);
+        return true;
+    }
+    if (is_member && is_guest)
         return true;
     if (!is_member && !is_guest)
         return true; /* this node has asked it for admission, or is invited by it */
-    if (is_restored_from(&membership->self, &remote->cluster_id)) {
-        membership_origin_lives(membership, remote);
-        return true; /* so the other node learns that its cluster continues here */
-    }
     if (!is_guest &&
         (is_dialled ? membership_invites(membership, remote->name) : (remote->features & HELLO_INVITES) != 0))
         return true; /* one of the two may join the other's cluster */
-    if (!is_dialled && !is_restored_from(remote, own_cluster(membership)))
+    if (!is_dialled)
         founding_contradicted(membership, remote);
     if (!is_dialled && is_guest)
         founding_waits_too(membership, remote);
@@ -115,7 +123,8 @@ static const char *newest_address(const struct membership *membership, const str
             id_compare(&seen->cluster_id, own_cluster(membership)) == 0)
             return seen->address;
     }
-    return member->address;
+    const char *found = searching_address_of(membership, member->id);
+    return found != NULL ? found : member->address;
 }
 
 static uint32_t list_nodes(const struct membership *membership, const struct raft_conf *conf,
@@ -136,7 +145,7 @@ static uint32_t list_nodes(const struct membership *membership, const struct raf
     return count;
 }
 
-static bool is_listed(const struct transport_peer *peers, uint32_t count, const char *address)
+bool peers_is_listed(const struct transport_peer *peers, uint32_t count, const char *address)
 {
     for (uint32_t i = 0; i < count; i++)
         if (strcmp(peers[i].address, address) == 0)
@@ -149,7 +158,7 @@ static bool is_listed(const struct transport_peer *peers, uint32_t count, const 
 static uint32_t list_contacts(const struct membership *membership, struct transport_peer *peers, uint32_t count)
 {
     for (uint32_t i = 0; i < membership->config.peer_count; i++)
-        if (!is_listed(peers, count, membership->config.peers[i]))
+        if (!peers_is_listed(peers, count, membership->config.peers[i]))
             peers[count++] = (struct transport_peer){.address = membership->config.peers[i]};
     return count;
 }
@@ -166,6 +175,8 @@ void membership_follow(struct membership *membership)
     if (now->is_stopping || (is_same && !membership->calls_changed))
         return;
     struct raft_status status = now->core;
+    if (!is_same)
+        searching_forget_members(membership);
     uint32_t count = id_is_zero(own_cluster(membership)) ? 0 : list_nodes(membership, status.conf, peers);
     if (membership->own_address.is_new && transport_set_peers(membership->transport, NULL, 0, &err) == STATUS_OK)
         membership->own_address.is_new = false; /* opens all links again, to send the address */
@@ -173,6 +184,7 @@ void membership_follow(struct membership *membership)
     if (status.last.index == 0 || membership->own_address.is_wanted)
         count = list_contacts(membership, peers, count);
     membership_list_invited(membership, peers, &count);
+    count = searching_list(membership, peers, count);
     if (count > TRANSPORT_PEERS_MAX)
         count = TRANSPORT_PEERS_MAX; /* members come first */
     if (transport_set_peers(membership->transport, peers, count, &err) != STATUS_OK) {
@@ -228,7 +240,13 @@ void membership_link_down(struct membership *membership, struct transport_link l
 void membership_reached_self(struct membership *membership, const char *address)
 {
     own_address_found(membership, address);
+    searching_answered(membership, address, true);
     transport_set_self(membership->transport, &membership->self);
+}
+
+void membership_probed(struct membership *membership, const char *address, const struct hello *remote)
+{
+    searching_answered(membership, address, membership_is_peer(membership, remote));
 }
 
 /* --- start --- */
@@ -237,11 +255,14 @@ void peers_note_origin(struct membership *membership)
 {
     struct state_view view;
     struct error err;
+    struct restores restores;
     uint8_t digest[RESTORE_DIGEST_SIZE];
     if (state_view_begin(applier_state(membership->config.applier), &view, &err) != STATUS_OK)
         return;
     if (state_get_restored(&view, &membership->self.restored_from, digest, &err) != STATUS_OK)
         membership->self.restored_from = (struct id){{0}};
+    if (state_get_restores(&view, &restores, &err) == STATUS_OK && restores.count > 0)
+        membership->self.restored_ms = restores.items[restores.count - 1].restored_ms;
     state_view_end(&view);
 }
 
@@ -273,6 +294,11 @@ const struct hello *membership_introduce(struct membership *membership)
     own_address_begin(membership);
     membership->self.founders = founding_group(membership);
     return &membership->self;
+}
+
+void membership_complete_introduction(const struct membership *membership, struct hello *self)
+{
+    origin_introduce(membership, self);
 }
 
 void membership_connect(struct membership *membership, struct transport *transport)

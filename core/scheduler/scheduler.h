@@ -179,6 +179,9 @@ struct scheduler_pause {
 uint32_t scheduler_pauses(const struct scheduler *scheduler, int64_t now_ms, struct scheduler_pause *out,
                           uint32_t most);
 
+/* The next retention pass begins at once, not when enough runs have ended. */
+void scheduler_sweep_soon(struct scheduler *scheduler);
+
 /* Notifiers do not count as jobs. */
 struct scheduler_stats {
     uint32_t jobs, jobs_enabled, jobs_held, open_runs, ready, running, backoff, decisions_in_flight;

@@ -67,3 +67,8 @@ void sweep_result(struct scheduler *s, enum status status, const struct apply_re
     if (!s->sweeping)
         s->next_sweep_ms = now_ms + SWEEP_SPACING_MS;
 }
+
+void scheduler_sweep_soon(struct scheduler *s)
+{
+    s->ended_since_sweep = s->executions;
+}

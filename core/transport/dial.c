@@ -56,6 +56,12 @@ void dial_ended(struct link *link, const char *why)
         failed(dial, why);
 }
 
+void dial_probed(struct dial *dial)
+{
+    dial->peer->is_warned = false;
+    link_close(dial->link, NULL);
+}
+
 void dial_opened(struct dial *dial)
 {
     struct peer *peer = dial->peer;
@@ -170,7 +176,9 @@ static void begin(struct dial *dial)
 void dial_try(struct dial *dial)
 {
     dial->next_ms = 0;
-    if (dial->link == NULL && dial->lookup == NULL && !dial->peer->is_self)
+    /* An older version takes a probe for a link, so it must not replace a control link. */
+    bool is_used = !dial->peer->is_probe || dial->lane == LANE_BULK;
+    if (is_used && dial->link == NULL && dial->lookup == NULL && !dial->peer->is_self)
         begin(dial);
 }
 
@@ -196,7 +204,11 @@ enum status peer_new(struct transport *transport, const struct transport_peer *c
     struct peer *peer = calloc(1, sizeof *peer);
     if (peer == NULL)
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    *peer = (struct peer){.transport = transport, .id = config->id, .is_invited = config->is_invited, .parsed = parsed};
+    *peer = (struct peer){.transport = transport,
+                          .id = config->id,
+                          .is_invited = config->is_invited,
+                          .is_probe = config->is_probe,
+                          .parsed = parsed};
     memcpy(peer->address, config->address, strlen(config->address) + 1);
     for (int lane = 0; lane < LANE_COUNT; lane++)
         peer->dials[lane] = (struct dial){.peer = peer, .lane = lane, .backoff_ms = BACKOFF_MIN_MS};

@@ -19,6 +19,8 @@ void hello_encode(const struct hello *hello, struct buffer *out)
     buffer_append(out, hello->restored_from.bytes, sizeof hello->restored_from.bytes);
     put_u64(out, hello->founders);
     put_string(out, hello->http_address);
+    put_u64(out, (uint64_t)hello->restored_ms);
+    put_u64(out, (uint64_t)hello->running_since_ms);
 }
 
 /* A valid name as in chronos.yaml. It never has a character that is a wildcard in a certificate. */
@@ -68,6 +70,10 @@ enum status hello_decode(struct bytes encoded, struct hello *ret, struct error *
         hello.founders = take_u64(&r);
     if (r.at != r.end) /* as those before this field */
         take_string(&r, hello.http_address, sizeof hello.http_address);
+    if (r.at != r.end) { /* version 0.2.0 ends here */
+        hello.restored_ms = (int64_t)(take_u64(&r) & INT64_MAX);
+        hello.running_since_ms = (int64_t)(take_u64(&r) & INT64_MAX);
+    }
     if (r.failed)
         return error_set(err, STATUS_MALFORMED, "its introduction is incomplete or damaged");
     if (hello.protocol_min == 0 || hello.protocol_min > hello.protocol_max || lane >= LANE_COUNT || hello.node == 0)

@@ -20,8 +20,11 @@ enum { HELLO_ADDRESS_SIZE = NODE_ADDRESS_MAX + 1, HELLO_HTTP_SIZE = sizeof "http
 enum {
     /* The node opened the link, and its cluster has a member at the address that it connects to. */
     HELLO_CALLS_MEMBER = 1,
-    HELLO_ASKS_PEERS = 2, /* the node asks its cluster.raft.peers for admission, and accepts no other invitation */
-    HELLO_INVITES = 4,    /* the node opened the link, and its cluster invites the other node */
+    HELLO_ASKS_PEERS = 2,     /* the node asks its cluster.raft.peers for admission, and accepts no other invitation */
+    HELLO_INVITES = 4,        /* the node opened the link, and its cluster invites the other node */
+    HELLO_PROBES = 8,         /* the node opened the link only to exchange introductions */
+    HELLO_TELLS_RUNNING = 16, /* `running_since_ms` is set */
+    HELLO_HELD = 32,          /* its cluster holds its jobs, because it has met a twin */
 };
 
 struct hello {
@@ -40,6 +43,8 @@ struct hello {
     /* Of its HTTP API: "https://10.0.0.1:8080"; without a host it is that of `address`. "": unknown, or an older
      * version. */
     char http_address[HELLO_HTTP_SIZE];
+    int64_t restored_ms;      /* wall clock of the restore that founded its cluster; 0: none, or unknown */
+    int64_t running_since_ms; /* since when its cluster runs jobs without a break, wall clock; 0: it does not */
     /* Not sent: the node's certificate has its name. Always true without TLS, which proves nothing. */
     bool is_name_proven;
 };

@@ -219,6 +219,7 @@ void link_retire(struct link *link)
 
 static void send_hello(struct link *link)
 {
+    const struct transport_ops *ops = &link->transport->config.ops;
     struct hello self = link->transport->config.self;
     struct buffer encoded;
     self.lane = link->dial != NULL ? link->dial->lane : link->remote.lane;
@@ -226,6 +227,10 @@ static void send_hello(struct link *link)
         self.features |= HELLO_CALLS_MEMBER;
     if (link->dial != NULL && link->dial->peer->is_invited)
         self.features |= HELLO_INVITES;
+    if (link->dial != NULL && link->dial->peer->is_probe)
+        self.features |= HELLO_PROBES;
+    if (ops->introduce != NULL)
+        ops->introduce(ops->arg, &self);
     buffer_init(&encoded, TRANSPORT_HELLO_MAX);
     hello_encode(&self, &encoded);
     bool is_sent = encoded.failed == STATUS_OK && put_frame(link, FRAME_HELLO, buffer_bytes(&encoded));
@@ -296,6 +301,8 @@ static enum status check_hello(struct link *link, struct hello *remote, struct e
         return error_set(err, STATUS_MALFORMED, "it answers for another lane");
     enum status status = check_certificate(link, remote, err);
     const struct transport_ops *ops = &link->transport->config.ops;
+    if (status == STATUS_OK && link->dial != NULL && link->dial->peer->is_probe && ops->probed != NULL)
+        ops->probed(ops->arg, link->dial->peer->address, remote);
     if (status == STATUS_OK && !ops->admit(ops->arg, remote, link->is_dialled, err))
         return err->code;
     if (status == STATUS_OK && link->dial != NULL && link->dial->peer->id != 0 && link->dial->peer->id != remote->node)
@@ -366,7 +373,13 @@ static void take_hello(struct link *link, const struct frame *frame)
     link->remote = remote;
     if (!link->is_dialled)
         send_hello(link);
-    if (link->state == LINK_GREETING)
+    if (link->state != LINK_GREETING)
+        return;
+    if (link->dial != NULL && link->dial->peer->is_probe)
+        dial_probed(link->dial);
+    else if (!link->is_dialled && (remote.features & HELLO_PROBES) != 0)
+        link_retire(link);
+    else
         link_open(link);
 }
 

@@ -190,7 +190,7 @@ static struct peer *take_known(struct transport *transport, const struct transpo
 {
     for (struct peer **at = &transport->peers; *at != NULL; at = &(*at)->next) {
         struct peer *peer = *at;
-        if (peer->id != wanted->id || strcmp(peer->address, wanted->address) != 0)
+        if (peer->id != wanted->id || peer->is_probe != wanted->is_probe || strcmp(peer->address, wanted->address) != 0)
             continue;
         *at = peer->next;
         return peer;
@@ -234,7 +234,8 @@ static struct peer *keep_known(struct transport *transport, struct peer *fresh)
     struct peer *peers = NULL;
     while (fresh != NULL) {
         struct peer *peer = fresh;
-        struct peer *known = take_known(transport, &(struct transport_peer){.id = peer->id, .address = peer->address});
+        struct peer *known = take_known(
+            transport, &(struct transport_peer){.id = peer->id, .address = peer->address, .is_probe = peer->is_probe});
         fresh = fresh->next;
         if (known != NULL) {
             peer_free(peer);

@@ -36,6 +36,10 @@ struct transport_ops {
                   struct bytes payload, struct error *err);
     /* This node has reached itself at `address`, which belongs to a peer without an id. May be NULL. */
     void (*reached_self)(void *arg, const char *address);
+    /* A probe of `address` is answered; `admit` follows. May be NULL. */
+    void (*probed)(void *arg, const char *address, const struct hello *remote);
+    /* Completes an introduction just before it is sent. May be NULL. */
+    void (*introduce)(void *arg, struct hello *self);
     void *arg;
 };
 
@@ -74,6 +78,8 @@ struct transport_peer {
     uint64_t id;         /* 0: any node that answers at the address */
     const char *address; /* copied */
     bool is_invited;     /* sends HELLO_INVITES */
+    /* Only exchanges introductions, again and again, and opens no link: the node may have one under another address. */
+    bool is_probe;
 };
 /* Sets the nodes to connect to. Links to nodes that are not in the list are closed, also those that the other node
  * opened. Links to unchanged peers stay. NO_MEMORY, TOO_MANY, INVALID (an address): nothing changes. */

@@ -106,7 +106,7 @@ struct peer {
     uint64_t id;
     char address[HELLO_ADDRESS_SIZE];
     struct address parsed;
-    bool is_invited;
+    bool is_invited, is_probe;
     bool is_self;   /* the address (not a host name) is this node's own: do not connect again */
     bool is_warned; /* logged that the peer cannot be reached */
     struct dial dials[LANE_COUNT];
@@ -167,6 +167,7 @@ void peer_dial(struct peer *peer); /* connects at once, unless it is already con
 void dial_try(struct dial *dial);
 void dial_renew(struct dial *dial);                  /* opens the successor of a link that is up */
 void dial_ended(struct link *link, const char *why); /* the link is closing */
+void dial_probed(struct dial *dial);                 /* its link has the answer, and closes */
 void dial_opened(struct dial *dial);
 
 /* --- renew.c --- */

@@ -64,7 +64,7 @@ class Folder(BackupCase):
         rest.touch()
         wait_for(lambda: not rest.exists(), "the next backup to clean up")
         output = node.execution([r for r in runs if r["status"] == "success"][0]["id"])["output"]
-        self.assertRegex(output, rf"written to {self.folder}/chronos-\S+\.snapshot: \d\.\d KiB\ndeleted chronos-")
+        self.assertRegex(output, rf"written to {self.folder}/chronos-\S+\.snapshot: \d\.\d KiB\nthe backup has passed its drill\ndeleted chronos-")
 
     def test_a_job_that_nobody_edits(self):
         node = self.node(f"schedule: 15 3 * * *, directory: {self.folder}", "scheduler: {timezone: Europe/Berlin}\n").start()
@@ -132,7 +132,7 @@ class Command(BackupCase):
         self.assertEqual(run["status"], "success")
         [name] = self.files()
         self.assertRegex(name, NAME)
-        self.assertEqual(run["output"], f"got {os.stat(self.folder / name).st_size}\noh\n")
+        self.assertEqual(run["output"], f"got {os.stat(self.folder / name).st_size}\noh\nthe backup has passed its drill\n")
         self.ctl("cluster", "restore", "--check", str(self.folder / name))
 
     def test_failure_and_cancel(self):

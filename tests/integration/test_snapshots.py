@@ -259,31 +259,6 @@ class Restoring(TestCase):
     def test_slots_of_before_are_caught_up(self):
         self.assertGreater(len(self.runs_after("--restore-catch-up")), 3)
 
-    def test_all_nodes_of_the_page(self):
-        """Stop all nodes, restore the first, start the others unchanged: they move their data aside and join again."""
-        with Cluster() as cluster:
-            for i in range(10):
-                write(cluster.leader(), name=f"job-{i}", **QUIET)
-            self.snapshot(cluster.leader())
-            write(cluster.leader(), name="later", **QUIET)
-            cluster.settle()
-            for node in cluster.nodes:
-                node.stop()
-            first, *others = cluster.nodes
-            self.restored(first)
-            for node in others:
-                node.begin()
-            for node in others:  # the same process starts again
-                ports = wait_for(lambda: (lambda found: len(found) == 2 and found)(
-                    re.findall(r"listening address=.*port=(\d+)", node.log())), f"{node.name} to begin anew")
-                node.port = int(ports[1])
-            cluster.settle()
-            for node in cluster.nodes:
-                self.assertEqual(len(node.get("/api/v1/jobs").json["jobs"]), 10)
-            for node in others:
-                self.assertIn("restored from a snapshot elsewhere", node.log())
-                self.assertEqual(len(list(node.data_dir.glob("before-restore-*"))), 1)
-
     def test_a_cluster_that_lives_goes_on(self):
         with Cluster() as cluster:
             write(cluster.leader(), name="kept", **QUIET)

@@ -7,6 +7,7 @@ import tempfile
 import time
 import unittest
 from collections import namedtuple
+from pathlib import Path
 
 from harness import TestCase, wait_for
 from members import QUIET, Member, write
@@ -185,6 +186,21 @@ class Files(TestCase):
         for line in ([start[0], "config", "validate", "-f", start[-1]], start):
             yield subprocess.run(line, env=node.full_environment(), cwd=node.work, capture_output=True, text=True, timeout=60,
                                  preexec_fn=preexec)
+
+    def test_its_own_certificate_expires(self):
+        folder, end = Path(self.folder), time.gmtime(time.time() + 6)
+        (folder / "index").touch()
+        (folder / "ca.cnf").write_text(f"[ca]\ndefault_ca=own\n[own]\ndatabase={folder}/index\nnew_certs_dir={folder}\npolicy=any\n"
+                                       f"serial={folder}/serial\ndefault_md=sha256\n[any]\ncommonName=supplied\n")
+        self.authority.run("ca", "-batch", "-config", folder / "ca.cnf", "-rand_serial", "-cert", self.authority.certificate,
+                           "-keyfile", self.authority.key, "-in", folder / "chronos-1.csr", "-extfile", folder / "chronos-1.ext",
+                           "-enddate", time.strftime("%y%m%d%H%M%SZ", end), "-notext", "-out", folder / "chronos-1.crt")
+        node = self.node().start()
+        wait_for(lambda: "certificate for node links has expired" in node.log(), "the line in the log")
+        self.assertIn("certificate for node links expired at", node.status()["warnings"][0])
+        self.authority.sign("chronos-1", 9)
+        os.kill(node.process.pid, signal.SIGHUP)
+        wait_for(lambda: node.status()["warnings"] == [], "the warning to end")
 
     def test_a_key_that_everybody_can_read(self):
         for mode, is_said in ((0o640, False), (0o644, True)):

@@ -24,6 +24,9 @@ const struct state *__wrap_cluster_state_hold(struct cluster *cluster);
 void __wrap_cluster_state_release(struct cluster *cluster, const struct state *state);
 const char *__wrap_cluster_node_id(const struct cluster *cluster);
 int64_t __wrap_cluster_wall_ms(const struct cluster *cluster);
+bool __wrap_cluster_awaits_admission(const struct cluster *cluster);
+bool __wrap_cluster_twin(const struct cluster *cluster, void *ret);
+int64_t __wrap_cluster_tls_expires_s(const struct cluster *cluster);
 uint32_t __wrap_cluster_feature_level(const struct cluster *cluster);
 uint32_t __wrap_cluster_feature_level_agreed(const struct cluster *cluster);
 void __wrap_cluster_status_get(const struct cluster *cluster, struct cluster_status *ret);
@@ -51,6 +54,25 @@ void __wrap_cluster_state_release(struct cluster *cluster, const struct state *s
 {
     (void)cluster;
     (void)state;
+}
+
+bool __wrap_cluster_awaits_admission(const struct cluster *cluster)
+{
+    (void)cluster;
+    return false;
+}
+
+bool __wrap_cluster_twin(const struct cluster *cluster, void *ret)
+{
+    (void)cluster;
+    (void)ret;
+    return false;
+}
+
+int64_t __wrap_cluster_tls_expires_s(const struct cluster *cluster)
+{
+    (void)cluster;
+    return INT64_MAX;
 }
 
 const char *__wrap_cluster_node_id(const struct cluster *cluster)

@@ -48,13 +48,14 @@ static void on_output(void *arg, const char *data, size_t size)
 
 static enum status run(struct fixture *fixture, const char *text, int *ret_code, struct error *err)
 {
-    const struct backup_command command = {.command = text,
-                                           .file = fixture->file,
-                                           .name = "a.snapshot",
-                                           .size = 8,
-                                           .stop = &fixture->stop,
-                                           .output = on_output,
-                                           .arg = fixture};
+    const struct backup_command command = {
+        .what = "backup.command",
+        .words = (const char *[]){"/bin/sh", "-c", text, NULL},
+        .variables = (const char *[]){"BACKUP_NAME=a.snapshot", "BACKUP_SIZE=8", NULL},
+        .file = fixture->file,
+        .stop = &fixture->stop,
+        .output = on_output,
+        .arg = fixture};
     return backup_command_run(&command, ret_code, err);
 }
 
@@ -99,9 +100,8 @@ static void test_cancel(void **state)
     struct error err;
     int code;
     atomic_store(&fixture->stop.grace_ms, 60000);
-    assert_int_equal(
-        run(fixture, "trap 'echo bye; exit 1' TERM; echo ready; while :; do :; done", &code, &err),
-        STATUS_CANCELLED);
+    assert_int_equal(run(fixture, "trap 'echo bye; exit 1' TERM; echo ready; while :; do :; done", &code, &err),
+                     STATUS_CANCELLED);
     assert_string_equal(fixture->output, "ready\nbye\n");
     atomic_store(&fixture->stop.grace_ms, 1);
     assert_int_equal(run(fixture, "trap '' TERM; while :; do sleep 0.01; done", &code, &err), STATUS_CANCELLED);

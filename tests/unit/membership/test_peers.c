@@ -89,8 +89,20 @@ static void a_member(void **state)
     world.conf.members[0] = (struct raft_member){.id = SELF, .role = RAFT_VOTER, .address = "n1:7000"};
     world.conf.members[1] = (struct raft_member){.id = 9, .role = RAFT_VOTER, .address = "n9:7000"};
     membership_follow(membership);
-    assert_int_equal(world.count, 1);
+    assert_int_equal(world.count, 4);
     calls(0, 9, "n9:7000");
+    for (uint32_t i = 0; i < 3; i++) {
+        calls(1 + i, 0, contacts[i]);
+        assert_true(world.listed[1 + i].is_probe);
+    }
+    /* With a leader, only the address at which no member has answered is left. */
+    searching_answered(membership, contacts[0], true);
+    searching_answered(membership, contacts[1], false);
+    searching_answered(membership, contacts[2], true);
+    searching_follow(membership, true);
+    membership_follow(membership);
+    assert_int_equal(world.count, 2);
+    calls(1, 0, contacts[1]);
 }
 
 int main(void)

@@ -17,8 +17,12 @@ static struct hello sample(void)
                           .name = "chronos-1",
                           .address = "10.0.0.1:7000",
                           .founders = 11,
-                          .http_address = "https://:8443"};
+                          .http_address = "https://:8443",
+                          .restored_ms = 12,
+                          .running_since_ms = 13};
 }
+
+enum { TIMES_SIZE = 16 }; /* bytes that version 0.2.0 does not send */
 
 /* Bytes that versions without the HTTP address do not send. */
 static size_t http_size(const struct hello *hello)
@@ -28,7 +32,7 @@ static size_t http_size(const struct hello *hello)
     put_string(&text, hello->http_address);
     size_t size = text.size;
     buffer_deinit(&text);
-    return size;
+    return size + TIMES_SIZE;
 }
 
 static struct buffer encoded(const struct hello *hello)
@@ -58,6 +62,10 @@ static void there_and_back(void **state)
     assert_string_equal(got.address, "10.0.0.1:7000");
     assert_int_equal(got.founders, 11);
     assert_string_equal(got.http_address, "https://:8443");
+    assert_int_equal(got.restored_ms, 12);
+    assert_int_equal(got.running_since_ms, 13);
+    assert_int_equal(hello_decode((struct bytes){out.data, out.size - TIMES_SIZE}, &got, &err), STATUS_OK);
+    assert_int_equal(got.running_since_ms, 0);
     buffer_deinit(&out);
 }
 
@@ -96,7 +104,8 @@ static void every_beginning_is_refused(void **state)
     (void)state;
     struct buffer out = encoded(&hello);
     for (size_t cut = 0; cut < out.size; cut++)
-        if (cut != out.size - http_size(&hello) && cut != out.size - http_size(&hello) - sizeof hello.founders)
+        if (cut != out.size - TIMES_SIZE && cut != out.size - http_size(&hello) &&
+            cut != out.size - http_size(&hello) - sizeof hello.founders)
             assert_int_equal(hello_decode((struct bytes){out.data, cut}, &got, &err), STATUS_MALFORMED);
     assert_int_equal(got.node, 1); /* unchanged */
     buffer_deinit(&out);

@@ -1,0 +1,18 @@
+/* Holds the jobs of this cluster when a twin has run them for longer (membership/origin.h). The hold is a pause of all
+ * jobs with a fixed id: it survives restarts, explains each due time, and only a person ends it. Loop thread. */
+#ifndef CHRONOS_DAEMON_TWIN_HOLD_H
+#define CHRONOS_DAEMON_TWIN_HOLD_H
+
+#include "cluster/cluster.h"
+
+struct twin_hold {
+    struct cluster *cluster;
+    bool is_held, is_proposed;
+};
+
+/* Reads from the state whether the jobs are held. Call it at the start, and when a resource has changed. */
+void twin_hold_read(struct twin_hold *hold);
+/* On any node: proposes the pause if it is needed. True: the leader must not decide runs yet. */
+bool twin_hold_step(struct twin_hold *hold);
+
+#endif
