@@ -3,7 +3,7 @@
 #
 #   sh tests/run.sh           everything, as CI does
 #   sh tests/run.sh quick     only the release build, without the minutes of fault and upgrade tests
-#   sh tests/run.sh long      the release build: ten minutes each of the laws, from a random seed, and of the simulator
+#   sh tests/run.sh long      the release build: ten minutes each of the laws, from a random seed, and of the simulator; five of disasters
 #
 # There are three builds: release (gcc); everything with ASan and UBSan, and the fuzz targets (clang); the parts with threads with TSan
 # (gcc; CHRONOS_ONLY_TESTS in CMakePresets.json names them). Most tests wait more than they compute, so the builds follow each other during
@@ -137,6 +137,7 @@ fi
 if [ "$mode" = long ]; then
     export CHRONOS_LAWS_SEED="${CHRONOS_LAWS_SEED:-random}" CHRONOS_LAWS_SECONDS="${CHRONOS_LAWS_SECONDS:-600}" SIM_SECONDS="${SIM_SECONDS:-600}"
     suite build -R '^integration\.laws|^sim\.explore'
+    check "disasters" python3 -B tests/integration/faults/run.py --all --fault disasters --minutes 5
     finish
 fi
 

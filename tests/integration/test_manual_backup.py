@@ -1,5 +1,7 @@
 # ctest: once release timeout=900
 """The procedures of docs/backup.md, with the page's own commands (manual.py)."""
+import re
+import time
 import unittest
 
 from harness import wait_for
@@ -64,11 +66,11 @@ class Backups(ManualCase):
         page, host, (spare,) = BACKUP["Try a backup"], self.one_node(), self.hosts.add(1)
         self.take_backup(host)
         self.copy_backup(host, spare)
-        spare.path("/srv/backup/spare.yaml").write_text(page["# spare.yaml"])
-        start, look = page["--restore-snapshot"].splitlines()
-        spare.shell(f"cd /srv/backup; {start} >log 2>&1 &")
-        wait_for(lambda: "tick" in spare.shell(look, code=None), "the jobs of the backup")
-        wait_for(lambda: page.says("no_node") in spare.shell("chronosctl execution list -o json"), "a run to wait")
+        for machine in (spare, host):
+            machine.shell(page[f"{EXAMPLE} --check"])
+        spare.shell(page[f"chronos --drill {EXAMPLE}\n"].strip() + " >/srv/backup/log 2>&1 &")
+        export = wait_for(lambda: re.search("export .*", spare.shell("cat /srv/backup/log")), "the drill to be ready")[0]
+        self.assertIn("tick", spare.shell(f"{export}; {page['chronosctl job list']}"))
         self.account(host)
         self.assertFalse(spare.path(TICKS).exists())
 
@@ -104,6 +106,64 @@ class Disasters(ManualCase):
         self.settled(hosts)
         self.account(hosts[2], MISSED, LOST)
 
+    def test_a_majority_of_disks_is_lost(self):
+        page, (left, *lost) = BACKUP["A majority of disks is lost"], self.three_nodes()
+        self.create(left, name="newer-than-any-backup")
+        for host in lost:
+            self.lose_disk(host)
+        wait_for(lambda: not left.is_ready(), "the node to have no leader")
+        left.shell(page["cluster snapshot"])
+        self.restore(left, lost, "/srv/backup/last")
+        self.assertEqual(self.jobs(lost[0]), {"tick", "newer-than-any-backup"})
+        self.account(left, "restored", LOST)
+
+    def back_up_and_go_on(self, host):
+        """Returns the earliest time that a restore may drop."""
+        begin = self.goes_on()
+        self.take_backup(host)
+        self.create(host, name="after-the-backup")
+        self.goes_on()
+        return begin
+
+    def check_restored(self, hosts, begin):
+        end = time.time()
+        for host in hosts:
+            self.assertEqual(self.jobs(host), {"tick"})
+        dropped = [t for t, reason in self.account(hosts[-1], "restored").items() if reason == "restored"]
+        self.assertTrue(dropped and begin - 1 <= min(dropped) and max(dropped) <= end, (begin, dropped, end))
+
+    def test_restore(self):
+        first, *others = hosts = self.three_nodes()
+        begin = self.back_up_and_go_on(first)
+        self.restore(first, others)
+        self.assertIn("restored", first.shell(BACKUP["Restore"]["job missed"].replace("JOB", "tick")))
+        self.assertIn(first.name, first.shell(BACKUP["Restore"]["chronosctl status"], code=None))
+        first.shell(BACKUP["Restore"]["job backfill"].replace("JOB", "tick"))
+        for host in others:
+            self.assertEqual(len(list(host.path("/var/lib/chronos").glob("before-restore-*"))), 1)
+        self.check_restored(hosts, begin)
+
+    def test_restore_at_a_new_address(self):
+        old, *others = self.three_nodes()
+        begin = self.back_up_and_go_on(old)
+        self.lose_disk(old)
+        old.move(21)
+        BACKUP["Restore"].says("Their `cluster.raft.peers` must name the first one")
+        for host in (old, *others):
+            host.configure([old, *others])
+        self.restore(old, others)
+        self.check_restored([old, *others], begin)
+
+    def test_restore_without_the_packages(self):
+        host = self.one_node()
+        begin = self.back_up_and_go_on(host)
+        self.lose_disk(host)
+        self.pass_a_due_time()
+        host.shell("cp /etc/chronos/chronos.yaml chronos-1.yaml; cp /etc/chronos/installation.yaml .")
+        host.shell(BACKUP["Restore"]["chronos-1.yaml"].replace("FILE", EXAMPLE) + " >log 2>&1 &")
+        self.settled([host])
+        self.check_restored([host], begin)
+
     def test_only_an_export_is_left(self):
         page, hosts = BACKUP["Only an export is left"], self.three_nodes()
         self.take_backup(hosts[0])
@@ -116,6 +176,61 @@ class Disasters(ManualCase):
             host.shell("systemctl start --no-block chronos")
         self.settled(hosts)
         self.account(hosts[2])
+
+    def test_a_restore_was_a_mistake(self):
+        page, (first, *others) = BACKUP["A restore was a mistake"], self.three_nodes()
+        self.back_up_and_go_on(first)
+        self.restore(first, others)
+        self.goes_on()
+        page.says("Stop all nodes.")
+        for host in (first, *others):
+            host.shell("systemctl stop chronos")
+        newest = max(path.name for path in first.path("/var/lib/chronos").glob("before-restore-*"))
+        first.shell(re.sub(r"before-restore-\d+", newest, page["mkdir restored"]))
+        page.says("(#a-disk-went-back)")
+        first.shell(BACKUP["A disk went back"]["--as-restore"])
+        for host in others:
+            host.shell("systemctl start --no-block chronos")
+        self.assertEqual(self.jobs(self.settled([first, *others])), {"tick", "after-the-backup"})
+        self.account(first, "restored")
+
+    def test_a_single_node_went_back(self):
+        host = self.one_node()
+        host.shell("systemctl stop chronos; cp -a /var/lib/chronos /var/lib/yesterday; systemctl start chronos")
+        self.goes_on()
+        host.shell("systemctl stop chronos; rm -r /var/lib/chronos/*; mv /var/lib/yesterday/* /var/lib/chronos")
+        self.pass_a_due_time()
+        host.shell(BACKUP["A disk went back"]["--as-restore"])
+        self.assertIn("restored", self.account(host, "restored").values())
+
+    def test_two_clusters_run(self):
+        page, old, (new,) = BACKUP["Two clusters run"], self.three_nodes(), self.hosts.add(1)
+        self.take_backup(old[0])
+        self.copy_backup(old[0], new)
+        new.configure([new, *old])
+        self.restore(new)
+        for host in (new, *old):
+            wait_for(lambda: "same origin" in host.shell(page["cluster status"], code=None), f"the warning on {host.name}")
+        wait_for(lambda: new.get("cluster/status")["pauses"], "the pause")
+        self.goes_on()
+        self.assertFalse(new.path(TICKS).exists())
+        page.says("Stop **all** nodes of the other one.")
+        for host in old:
+            host.shell("systemctl stop chronos")
+        new.shell(page["pause delete"])
+        for host in old:
+            host.shell("systemctl start --no-block chronos")
+        self.settled([new, *old])
+        self.account(new, "restored", "paused")
+
+
+class Whole(unittest.TestCase):
+    """The last class by its name."""
+
+    def test_each_procedure_ran(self):
+        for title in ("Backup and restore", "If it does not work"):  # they only lead to other sections
+            BACKUP[title].says("")
+        self.assertEqual(BACKUP.untested(), [])
 
 
 if __name__ == "__main__":

@@ -72,6 +72,35 @@ class Starts(ManualCase):
             self.starts(host)
         self.account(host, MISSED)
 
+    def repair(self, host):
+        """Returns what the repair says."""
+        TROUBLESHOOTING["Damaged data"].says("with one, [repair it](#repair-a-single-node)")
+        page = TROUBLESHOOTING["Repair a single node"]
+        self.assertTrue(page["chronos store repair"])
+        said = host.shell(page["--to"])
+        self.assertIn("tick", host.shell(f"runuser -u chronos -- {page['chronos store dump']} {DATA}-repaired"))
+        self.pass_a_due_time()
+        host.shell(page["mv "])
+        return said
+
+    def test_the_log_of_a_single_node_is_lost(self):
+        host = self.one_node()
+        host.shell(f"systemctl stop chronos; rm -r {DATA}/log")
+        self.refuses(host, 1, TROUBLESHOOTING["The node does not start"].says("is the disk of storage.log_dir mounted?"))
+        self.assertIn("jobs: 1", self.repair(host))
+        self.account(host, MISSED, "restored")
+
+    def test_the_key_for_secrets_is_lost(self):
+        page, host = TROUBLESHOOTING["The key for secrets is lost"], self.one_node()
+        host.configure(more="secrets: {key_file: /etc/chronos/secrets.key}\n")
+        host.shell("echo hunter22 >password.txt")
+        host.shell(page["openssl rand"] + page["variable set"])
+        self.create(host, name="needs", command='test "$P" = hunter22', env={"P": "${var:DB_PASSWORD}"})
+        self.assertIn("DB_PASSWORD", host.shell("rm /etc/chronos/secrets.key\n" + page["openssl rand"]))
+        self.assertIn("DB_PASSWORD", host.shell("chronosctl job trigger needs --wait || true"))
+        host.shell(page["variable set"] + "chronosctl job trigger needs --wait")
+        self.account(host, MISSED)
+
 
 class Symptoms(ManualCase):
     def test_no_leader(self):
@@ -147,6 +176,16 @@ class Symptoms(ManualCase):
         host.shell("systemctl restart chronos")
         self.assertIn(page.says("if it speaks HTTP only, write http://"), call())
         self.account(host, MISSED)
+
+
+class Whole(unittest.TestCase):
+    """The last class by its name."""
+
+    def test_each_procedure_ran(self):
+        # The hosts share this machine's clock. test_clocks.py, test_clock_steps.py and test_timezones.py cause these symptoms.
+        for words in ("timedatectl", "chronosctl job get"):
+            self.assertTrue(TROUBLESHOOTING["The time is wrong"][words])
+        self.assertEqual(TROUBLESHOOTING.untested(), [])
 
 
 if __name__ == "__main__":

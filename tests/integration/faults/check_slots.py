@@ -9,6 +9,8 @@ decides what may happen instead of a successful run:
     missed_run_policy execute_one    a range in /missed, of slots that were older than misfire_threshold when they were decided
     any job                  skipped (disabled), if the run still waited when the test disabled the job
     placement all            lost, if a fault affected the run's node
+    any job                  a range in /missed (restored), of slots between a snapshot and its restore; lost (restored), if the run was open
+                             in the snapshot. The old cluster may have run them, once
 
 The command of a successful run leaves a trace. The command begins not before its slot (less what the fastest clock was ahead), and not
 after
@@ -61,6 +63,11 @@ def unplanned(disturbances):
 
 def disturbed(disturbances, begin, end):
     return any(d.begin <= end and begin <= d.end for d in disturbances)
+
+
+def is_in_restore(disturbances, first, last):
+    """True if both times lie in one restore, which begins before its snapshot."""
+    return any(d.kind == "restore" and d.begin <= first and last <= d.end for d in disturbances)
 
 
 def deadline(slot, disturbances, is_pinned=False):
@@ -136,6 +143,8 @@ class Run:
     def under_way(self):
         """From the first start that a node reported to the end of the last command. A node may die before the command leaves its trace."""
         attempts = self.json["attempts"]
+        if self.first and self.reason == "restored":  # its attempt was open in the snapshot, and has no record
+            return self.first[0], instant(self.json["completed_at"])
         if not self.first or not attempts:
             return None, None
         begin, last = self.first[0], attempts[-1]
@@ -233,8 +242,7 @@ class JobCheck:
         name = self.job["name"]
         self.verdict.slots += len(self.must)
         self.verdict.runs += len(self.runs)
-        for identifier, traces in self.of_nobody.items():
-            self.verdict.extra.append(f"{name}: {identifier} left a trace and is no run: {traces}")
+        self.check_forgotten()
         given_up = self.check_ranges()
         by_slot = defaultdict(list)
         for run in self.runs:
@@ -245,6 +253,19 @@ class JobCheck:
             self.check_slot(slot, runs, slot in given_up)
         for run in self.runs:
             self.check_run(run)
+
+    def check_forgotten(self):
+        """Traces without a run: only a restore forgets runs, and no slot may run again after it."""
+        name, began = self.job["name"], defaultdict(list)
+        for identifier, traces in self.of_nobody.items():
+            if not is_in_restore(self.disturbances, min(t["at"] for t in traces), max(t["at"] for t in traces)):
+                self.verdict.extra.append(f"{name}: {identifier} left a trace and is no run: {traces}")
+        for trace in [t for traces in (*self.of_nobody.values(), *(r.traces for r in self.runs)) for t in traces if t["what"] == "begin"]:
+            began[trace["slot"], trace["node"] if self.is_for_all else None].append((trace["execution"], trace["attempt"]))
+        for (slot, _), attempts in began.items():
+            runs = {execution for execution, _ in attempts}
+            if runs & set(self.of_nobody) and (len(runs) > 1 or len(set(attempts)) < len(attempts)):
+                self.verdict.extra.append(f"{name}: slot {slot} ran twice: {attempts}")
 
     def check_slot(self, slot, runs, is_given_up):
         name, identifiers = self.job["name"], [r.id for r in runs]
@@ -270,7 +291,10 @@ class JobCheck:
             what = f"{self.job['name']}: {r['count']} slots from {r['first']} to {r['last']} ({r['reason']})"
             error = 2 * clock_error(decided, self.disturbances)  # the clock may have been behind first and then ahead
             self.verdict.given_up += len(slots)
-            if self.job["missed_run_policy"] != "execute_one" or r["reason"] != "missed":
+            if r["reason"] == "restored":
+                if len(slots) != r["count"] or not self.was_dropped(first, last):
+                    self.verdict.untrue.append(f"{what}: no restore dropped these")
+            elif self.job["missed_run_policy"] != "execute_one" or r["reason"] != "missed":
                 self.verdict.missing.append(f"{what} were given up, which {self.job['missed_run_policy']} does not do")
             elif len(slots) != r["count"]:
                 self.verdict.untrue.append(f"{what}: those are {len(slots)}")
@@ -282,6 +306,11 @@ class JobCheck:
                 self.verdict.extra.append(f"{what}: some were given up twice")
             given_up |= slots
         return given_up
+
+    def was_dropped(self, first, last):
+        """True if a restore explains the range. Its first slot may be older than the snapshot, by as much as its decision may be late."""
+        return any(d.kind == "restore" and last <= d.end and d.begin <= deadline(first, [o for o in self.disturbances if o.end <= d.begin])
+                   for d in self.disturbances)
 
     # --- runs ---
 
@@ -309,6 +338,9 @@ class JobCheck:
             self.check_replaced(run)
         elif (status, reason) == ("skipped", "disabled") and run.json["completed_at"] == self.job["updated_at"]:
             self.verdict.skipped[reason] += 1
+        elif (status, reason) == ("lost", "restored") and is_in_restore(self.disturbances, *2 * [instant(run.json["completed_at"])]):
+            self.verdict.skipped[reason] += 1
+            self.check_traces(run)
         elif status == "lost" and self.is_for_all and disturbed(unplanned(self.disturbances), run.slot - RECOVERY_S,
                                                                 instant(run.json["completed_at"])):
             self.verdict.skipped["lost"] += 1
@@ -344,10 +376,13 @@ class JobCheck:
         if at < run.slot - clock_error(run.slot, self.disturbances) - 0.05:
             self.verdict.early.append(f"{run} began {run.slot - at:.2f} s before it on {node}")
 
-    def check_attempts(self, run):
+    def check_traces(self, run):
         for (attempt, name), count in Counter((t["attempt"], t["what"]) for t in run.traces).items():
             if count > 1:
                 self.verdict.extra.append(f"{run}: attempt {attempt} left \"{name}\" {count} times: {run.traces}")
+
+    def check_attempts(self, run):
+        self.check_traces(run)
         attempts = {a["attempt"]: a for a in run.json["attempts"]}
         self.verdict.retaken += any(a["outcome"] == "lost" for a in attempts.values())
         last = max(attempts)

@@ -32,7 +32,7 @@ class Document:
 class Documents:
     def __init__(self, cluster, seed, threads=2):
         self.seed, self.numbers = seed, [n.number for n in cluster.nodes]
-        self.stopping = threading.Event()
+        self.gate, self.stopping = cluster.gate, threading.Event()
         self.documents = [{} for _ in range(threads)]
         self.counts = Counter()
         self.problems = []
@@ -61,7 +61,8 @@ class Documents:
                 else:
                     document = rng.choice(living)
                 text = None if kind == "delete" else f"{count} {time.time()} " + "x" * rng.randrange(FILLER_MAX)
-                self.ask(document, kind, text, rng.choice(self.numbers))
+                with self.gate.passing():
+                    self.ask(document, kind, text, rng.choice(self.numbers))
                 if document.in_doubt or document.text is None:
                     living.remove(document)
         except Exception as failure:  # pylint: disable=broad-except

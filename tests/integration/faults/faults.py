@@ -4,6 +4,7 @@
 operator does on any day: the rule is as strict as without a fault.
 """
 import concurrent.futures
+import shutil
 import threading
 import time
 from contextlib import contextmanager
@@ -11,7 +12,6 @@ from dataclasses import dataclass
 from typing import Callable
 
 from harness import wait_for
-from network import address
 from nodes import JOBS, PATIENCE_S, certain
 
 
@@ -37,6 +37,7 @@ KINDS = {
     "partition": ("partition_leader", "partition", "partition_all", "one_way", "bridge"),
     "clock": ("clock_step", "clock_jump"),
     "disk": ("full_disk", "filling_disk"),
+    "disaster": ("old_disk", "old_disk_of_leader", "new_address", "new_addresses", "restore"),
 }
 
 
@@ -307,9 +308,9 @@ def replace(cluster, rng):
              PATIENCE_S)
     node.stop()
     node.wipe()
-    node.configure([n.number for n in others])
+    node.configure(others)
     node.start()
-    named = {"node_id": node.name, "address": f"{address(node.number)}:7000"}
+    named = {"node_id": node.name, "address": node.link_address()}
     wait_for(lambda: others[0].request("POST", "/api/v1/cluster/join", named).status == 200, "the invitation", PATIENCE_S)
     wait_for(lambda: is_voter(others, node), f"{node.name} to vote again", PATIENCE_S)
     yield node.name
@@ -344,6 +345,104 @@ def fall_behind(cluster, rng):
 def is_voter(others, node):
     states = [s for n in others if (s := n.status()) and s["is_leader"]]
     return any(p["id"] == node.name and p["state"] != "Learner" for s in states for p in s["peers"])
+
+
+# --- disasters ---
+
+def await_commit(nodes):
+    """Waits until these nodes commit an entry by themselves; a majority of the cluster then has all earlier entries."""
+    name = f"mark-{time.time_ns()}"
+    answer = certain(lambda: nodes[0].request("POST", JOBS, {"name": name, "schedule": "@manually", "command": "true"}))
+    assert answer.status in (201, 409), answer
+    return name
+
+
+def go_back(cluster, rng, node):
+    """The node has forgotten entries that it confirmed. Raft keeps them only if a majority has them without it, so its start waits for that."""
+    copy, seconds = node.copy_disk(), rng.uniform(2, 6)
+    run_for(seconds)
+    node.kill9()
+    node.put_back(copy)
+    await_commit([n for n in cluster.nodes if n is not node])
+    node.start()
+    yield f"{node.name}: {seconds:.1f} s back"
+    newest = f"{JOBS}/{await_commit(cluster.nodes)}"
+    wait_for(lambda: node.is_ready() and node.request("GET", newest).status == 200, f"{node.name} to catch up", PATIENCE_S)
+
+
+@fault(stops=False, freezes=True, alone=True)
+def old_disk(cluster, rng):
+    """A follower starts from a copy of its disk that is some seconds old. The leader stays, and remembers what the follower once had."""
+    cluster.settle()
+    leader = cluster.await_leader()
+    yield from go_back(cluster, rng, rng.choice([n for n in cluster.nodes if n is not leader]))
+
+
+@fault(stops=False, freezes=True, alone=True)
+def old_disk_of_leader(cluster, rng):
+    """The same for the leader."""
+    cluster.settle()
+    yield from go_back(cluster, rng, cluster.await_leader())
+
+
+def move(cluster, nodes):
+    """Only the files of the nodes that move name the new addresses."""
+    for node in nodes:
+        node.kill9()
+        node.move()
+    yield ", ".join(f"{node.name} to {node.link_address()}" for node in nodes)
+    for node in nodes:
+        node.configure(cluster.nodes)
+        node.start()
+
+    def is_known():
+        states = [n.status() for n in cluster.nodes]
+        return all(s and {p["address"] for p in s["peers"]} == {n.link_address() for n in cluster.nodes} for s in states)
+    wait_for(is_known, "all nodes to know the addresses", PATIENCE_S)
+
+
+@fault(stops=False, alone=True)
+def new_address(cluster, rng):
+    """kill -9 of the leader or any node, and a start at another address."""
+    yield from move(cluster, [rng.choice((cluster.await_leader(), rng.choice(cluster.nodes)))])
+
+
+@fault(alone=True)
+def new_addresses(cluster, _):
+    """The same for all nodes at once."""
+    yield from move(cluster, cluster.nodes)
+
+
+def save_snapshot(node, path):
+    """It has all that was committed before."""
+    certain(lambda: node.request("GET", f"{JOBS}?limit=1&consistent=true"))
+    answer = certain(lambda: node.request("POST", "/api/v1/cluster/snapshot"))
+    assert answer.status in (200, 201), answer
+    shutil.copy(answer.json["file"], path)
+
+
+@fault(alone=True)
+def restore(cluster, rng):
+    """The cluster runs on after a snapshot. Then all nodes stop, one restores the snapshot, and the others join it.
+
+    A restore forgets changes on purpose, so the clients wait from the snapshot on: the new cluster must have all their changes."""
+    cluster.settle()
+    first, *others = some(cluster, rng, len(cluster.nodes))
+    with cluster.gate.closed():
+        save_snapshot(rng.choice(cluster.nodes), cluster.folder / "snapshot")
+        forgotten = await_commit(cluster.nodes)
+        yield f"on {first.name}"
+        for node in cluster.nodes:
+            node.kill9()
+        first.start("--restore-snapshot", str(cluster.folder / "snapshot"))
+        wait_for(first.is_ready, f"{first.name} to restore", PATIENCE_S)
+        for node in others:
+            node.configure(cluster.nodes)
+            node.start()
+        cluster.settle()
+        for node in cluster.nodes:
+            answer = certain(lambda n=node: n.request("GET", f"{JOBS}/{forgotten}?consistent=true"))
+            assert answer.status == 404, f"{node.name} has a job from after the snapshot: {answer}"
 
 
 def run_for(seconds):

@@ -1,7 +1,7 @@
 """A small network of namespaces: a switch, where the clients are too, and one namespace for each node.
 
     switch   10.77.0.254 on the bridge br0; its ports p1, p2, ... lead to the nodes
-    node N   10.77.0.N on its eth0
+    node N   10.77.0.N on its eth0; after a move its links to other nodes use 10.77.0.(100 + N), or the first address again
 
 Nothing of it can be reached from outside. nft drops packets in the namespace that would receive them, and wire.py between a port and the
 bridge delays them, so the kernel needs neither netem nor tbf. The names of the namespaces contain that of the work folder; sweep() removes
@@ -20,6 +20,7 @@ from pathlib import Path
 PREFIX = "chronos-faults-"
 SUBNET = "10.77.0"
 CLIENTS = 254
+MOVED = 100
 CLONE_NEWNET = 0x40000000
 HERE = Path(__file__).resolve().parent
 libc = ctypes.CDLL(None, use_errno=True)
@@ -156,12 +157,18 @@ class Network:
 
     # --- faults ---
 
+    def add_second_address(self, number):
+        run("ip", "-n", self.of(number), "addr", "replace", f"{self.address(MOVED + number)}/24", "dev", "eth0")
+
+    def sent_by(self, source):
+        return f"ip saddr {{ {self.address(source)}, {self.address(MOVED + source)} }}"
+
     def drop(self, source, target):
         """Drops packets from `source` to `target`; the other direction stays open."""
-        self.nft(target, f"add rule inet faults in ip saddr {self.address(source)} drop")
+        self.nft(target, f"add rule inet faults in {self.sent_by(source)} drop")
 
     def lose(self, source, target, percent):
-        self.nft(target, f"add rule inet faults in ip saddr {self.address(source)} numgen random mod 100 < {percent} drop")
+        self.nft(target, f"add rule inet faults in {self.sent_by(source)} numgen random mod 100 < {percent} drop")
 
     def cut(self, one, other):
         self.drop(one, other)

@@ -6,11 +6,13 @@ import shutil
 import signal
 import struct
 import subprocess
+import threading
 import time
+from contextlib import contextmanager
 from pathlib import Path
 
 from harness import BUILD, Answer, wait_for
-from network import ALONG, address, run
+from network import ALONG, MOVED, address, run
 
 HERE = Path(__file__).resolve().parent
 # As in the documentation, but with a lease that is short enough for a test. Nodes write snapshots every few seconds.
@@ -64,20 +66,28 @@ class Node:
         self.control = self.folder / "control"
         self.log_path = self.folder / "log"
         self.process = None
-        self.frozen = self.is_stopped = False
+        self.frozen = self.is_stopped = self.is_moved = False
         self.data.mkdir(parents=True)
         run("mount", "-t", "tmpfs", "-o", f"size={DISK},mode=0700", "chronos-faults", self.data)
         self.set_control()
         self.configure(peers, bootstrap)
 
+    def link_address(self):
+        return f"{address(self.number + MOVED * self.is_moved)}:7000"
+
+    def move(self):
+        """For the next configure(). Clients keep the first address."""
+        self.cluster.network.add_second_address(self.number)
+        self.is_moved = not self.is_moved
+
     def configure(self, peers, bootstrap=False):
-        listed = ", ".join(f'"{address(p)}:7000"' for p in peers)
+        listed = ", ".join(f'"{p.link_address()}"' for p in peers)
         (self.folder / "chronos.yaml").write_text(f"""
 cluster:
   node_id: {self.name}
   data_dir: {self.data}
   raft:
-    address: {address(self.number)}:7000
+    address: {self.link_address()}
     peers: [{listed}]
     bootstrap: {"true" if bootstrap else "false"}
     heartbeat_timeout: {int(ELECTION_S * 500)}ms
@@ -99,11 +109,11 @@ scheduler:
 
     # --- life ---
 
-    def start(self):
+    def start(self, *arguments):
         environment = {"PATH": os.environ["PATH"], "LD_PRELOAD": str(self.cluster.shim), "CHRONOS_TEST_SHIM": str(self.control)}
         command = [*ALONG, "ip", "netns", "exec", self.cluster.network.of(self.number),
                    "env", "-i", *(f"{k}={v}" for k, v in environment.items()),
-                   str(BUILD / "bin" / "chronos"), "--config", str(self.folder / "chronos.yaml")]
+                   str(BUILD / "bin" / "chronos"), "--config", str(self.folder / "chronos.yaml"), *arguments]
         with open(self.log_path, "ab") as log:
             self.log_from = log.tell()
             self.is_stopped = False
@@ -144,6 +154,20 @@ scheduler:
             shutil.rmtree(path) if path.is_dir() else path.unlink()
 
     # --- faults of its machine ---
+
+    def copy_disk(self):
+        """As the snapshot of a virtual machine: all files of one moment. Returns the copy."""
+        copy = self.folder / "old-data"
+        self.freeze()
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED)  # all its threads
+        run("cp", "-a", "--sparse=always", self.data, copy)
+        self.thaw()
+        return copy
+
+    def put_back(self, copy):
+        self.wipe()
+        run("cp", "-a", "--sparse=always", f"{copy}/.", self.data)
+        shutil.rmtree(copy)
 
     def set_control(self, clock_offset_s=0.0, sync_delay_s=0.0):
         """Writes the data for shim.c; keeps the file itself, because it is mapped."""
@@ -199,11 +223,44 @@ scheduler:
             return False
 
 
+class Gate:
+    """Clients pass it for each change, so that a fault can hold them."""
+
+    def __init__(self):
+        self.changed, self.inside, self.is_closed = threading.Condition(), 0, False
+
+    @contextmanager
+    def passing(self):
+        with self.changed:
+            self.changed.wait_for(lambda: not self.is_closed)
+            self.inside += 1
+        try:
+            yield
+        finally:
+            with self.changed:
+                self.inside -= 1
+                self.changed.notify_all()
+
+    @contextmanager
+    def closed(self):
+        """Waits until no client has a request open."""
+        with self.changed:
+            self.is_closed = True
+            self.changed.wait_for(lambda: not self.inside)
+        try:
+            yield
+        finally:
+            with self.changed:
+                self.is_closed = False
+                self.changed.notify_all()
+
+
 class Cluster:
     def __init__(self, folder, network, size, backend="lmdb"):
         self.folder, self.network, self.backend = folder, network, backend
         self.shim = build_shim(folder)
         self.clock_set_at = 0.0
+        self.gate = Gate()
         self.nodes = []
         for number in range(1, size + 1):
             self.add(bootstrap=number == 1)
@@ -211,7 +268,7 @@ class Cluster:
     def add(self, bootstrap=False):
         number = len(self.nodes) + 1
         self.network.add(number)
-        self.nodes.append(Node(self, number, [n.number for n in self.nodes], bootstrap))
+        self.nodes.append(Node(self, number, self.nodes, bootstrap))
         return self.nodes[-1]
 
     def form(self):

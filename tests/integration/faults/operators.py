@@ -18,7 +18,7 @@ IN_VAIN_S = 120
 class Operators:
     def __init__(self, cluster, seed):
         self.seed, self.numbers = seed, [n.number for n in cluster.nodes]
-        self.stopping = threading.Event()
+        self.gate, self.stopping = cluster.gate, threading.Event()
         self.executions = set()  # triggers that got a response
         self.counts = Counter()
         self.problems = []
@@ -37,7 +37,8 @@ class Operators:
         rng = random.Random(f"{self.seed} {act.__name__}")
         try:
             while not self.stopping.wait(rng.uniform(0.1, 0.7)):
-                act(rng)
+                with self.gate.passing():
+                    act(rng)
         except Exception as failure:  # pylint: disable=broad-except
             self.problems.append(f"an operator broke off: {type(failure).__name__}: {failure}")
 

@@ -91,10 +91,11 @@ class Clients:
                     is_full = register is not None and register.is_full()
                     if is_full:
                         self.current[slot] = None  # until this thread has created the next one
-                if is_full:
-                    self.current[slot] = self.fresh(slot)
-                elif register is not None:
-                    self.operate(register, rng.choice(self.numbers), rng.choice(("read", "read", "write", "write", "cas")))
+                with self.cluster.gate.passing():
+                    if is_full:
+                        self.current[slot] = self.fresh(slot)
+                    elif register is not None:
+                        self.operate(register, rng.choice(self.numbers), rng.choice(("read", "read", "write", "write", "cas")))
         except Exception as failure:  # pylint: disable=broad-except
             self.failure = failure
 

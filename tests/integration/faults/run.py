@@ -1,6 +1,6 @@
 """Runs a real cluster under faults and checks its history.
 
-    python3 -B tests/integration/faults/run.py [--nodes 3|5] [--backend NAME] [--fault NAME|mix] [--seed N] [--minutes M]
+    python3 -B tests/integration/faults/run.py [--nodes 3|5] [--backend NAME] [--fault NAME|mix|disasters] [--seed N] [--minutes M]
     python3 -B tests/integration/faults/run.py --all [--seed N] [--minutes 30]
 
 The exit code is 0 if every rule of docs/internals/faults.md holds. The seed determines the schedule of faults and the actions of clients;
@@ -24,7 +24,7 @@ import check_registers
 import check_slots
 import network as net
 from documents import Documents
-from faults import FAULTS, PATIENCE_S, deck, run_for
+from faults import FAULTS, KINDS, PATIENCE_S, deck, run_for
 from harness import BUILD, wait_for
 from jobs import Jobs
 from network import Network
@@ -35,7 +35,7 @@ from registers import Clients
 CALM_S = 8.0  # before the first fault and after the last
 HEALED_S = 60  # time for every run to end after the faults
 LONG_S = 300  # in runs of at least this length with 3 nodes, the mix includes faults that take a minute or two
-NAMES = ("mix", *FAULTS)
+NAMES = ("mix", "disasters", *FAULTS)
 CLUSTERS = ((3, "lmdb"), (5, "sqlite"), (5, "lmdb"), (3, "sqlite"))
 
 
@@ -112,9 +112,18 @@ class Test:
 
     def disturb(self):
         end = time.time() + self.seconds
+        if self.chosen.fault == "disasters":
+            return self.go_through(KINDS["disaster"], end)
         while time.time() < end and not self.problems:
             self.happen(self.choose(), self.rng.uniform(2, 15))
             run_for(self.rng.choice((0.5, 3, 15)))  # with and without time to recover
+
+    def go_through(self, names, end):
+        """Each of these faults once, in random order; and again until the end."""
+        while not self.problems and (not self.count or time.time() < end):
+            for name in self.rng.sample(names, len(names)):
+                self.happen([FAULTS[name]], self.rng.uniform(2, 4))
+                run_for(2)
 
     # --- the complete test ---
 
@@ -188,7 +197,7 @@ class Test:
 def keep(folder):
     """Keeps the logs and traces of a failed test; the data directories disappear with their mounts."""
     kept = Path(os.environ.get("CHRONOS_FAULTS_KEEP", BUILD)) / f"faults-{folder.name.removeprefix(net.PREFIX)}"
-    shutil.copytree(folder, kept, ignore=shutil.ignore_patterns("data", "lock", "shim.so", "control"))
+    shutil.copytree(folder, kept, ignore=shutil.ignore_patterns("data", "old-data", "lock", "shim.so", "control"))
     return kept
 
 

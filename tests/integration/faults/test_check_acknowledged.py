@@ -5,7 +5,7 @@ from types import SimpleNamespace
 from documents import Document, Documents
 from operators import Operators
 
-CLUSTER = SimpleNamespace(nodes=[SimpleNamespace(number=1)])
+CLUSTER = SimpleNamespace(nodes=[SimpleNamespace(number=1)], gate=None)
 
 
 class OfDocuments(unittest.TestCase):

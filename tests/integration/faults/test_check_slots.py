@@ -79,6 +79,48 @@ class Judged(unittest.TestCase):
         self.assertEqual(self.judge().lines(), [])
 
 
+class Restored(Judged):
+    """A snapshot after slot 2; the old cluster runs 3 and 4; a restore after 6."""
+
+    def setUp(self):
+        super().setUp()
+        self.disturbances.append(Disturbance("restore", BASE + 2.5, BASE + 6.5, True))
+        forgotten = [t for t in self.traces if t["slot"] in (3, 4)]
+        self.give_up(3, 6, 6.2, reason="restored")
+        self.traces += forgotten
+
+    def test_all_is_well(self):
+        self.add(2, status="lost", reason="restored", completed_at=rfc3339(BASE + 6.2))
+        self.good()
+
+    def test_a_forgotten_slot_runs_again(self):
+        self.missed[0].update(first=rfc3339(BASE + 4), count=3)
+        forgotten = [t for t in self.traces if t["slot"] == 3]
+        self.add(3, late=3.3)
+        self.traces += forgotten
+        self.only("extra")
+
+    def test_the_old_cluster_runs_on(self):
+        self.trace(8, execution=identifier(BASE + 8, 99))
+        self.only("extra", 2)
+
+    def test_no_reason(self):
+        self.missed.clear()
+        self.only("missing", 4)
+
+    def test_slots_after_the_restore_are_dropped(self):
+        self.give_up(8, 8, 8.1, reason="restored")
+        self.only("untrue")
+
+    def test_the_reason_without_a_restore(self):
+        self.disturbances[0].kind = "kill_all"
+        self.assertEqual((len(self.judge().untrue), len(self.judge().extra)), (1, 2))
+
+    def test_a_run_is_lost_outside_of_the_restore(self):
+        self.add(8, status="lost", reason="restored")
+        self.only("missing")
+
+
 class AllSlots(Judged):
     """allow, execute_all: every slot must have a run."""
 
@@ -132,7 +174,7 @@ class AllSlots(Judged):
 
     def test_a_trace_of_nobody(self):
         self.trace(4, execution="exec_ghost")
-        self.only("extra")
+        self.only("extra", 2)  # also a second run of its slot
 
     def test_a_trace_from_another_node(self):
         self.traces[4]["node"] = "chronos-2"
