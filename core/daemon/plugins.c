@@ -10,6 +10,7 @@
 #include "base/names.h"
 #include "plugin/instance.h"
 #include "plugin/schema.h"
+#include "daemon/bus_error.h"
 
 enum { FILE_NAME_SIZE = 128, KEY_SIZE = 160, PLUGIN_ID_MAX = 63, KNOWN_SIZE = 128 };
 
@@ -339,6 +340,17 @@ enum status plugins_load(const struct config *config, config_report report, void
     }
     *ret = loading.plugins;
     return STATUS_OK;
+}
+
+bool plugins_load_for_command(const struct config *config, config_report report, struct plugins *ret)
+{
+    struct error err;
+    int told = 0;
+    bus_errors_catch(NULL);
+    enum status status = plugins_load(config, report, &told, ret, &err);
+    if (status != STATUS_OK && told == 0)
+        report(&told, err.message);
+    return status == STATUS_OK;
 }
 
 void plugins_unload(struct plugins *plugins)

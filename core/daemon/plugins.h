@@ -26,6 +26,8 @@ struct plugins {
  * *err. An error without a report means out of memory. */
 must_use enum status plugins_load(const struct config *config, config_report report, void *arg, struct plugins *ret,
                                   struct error *err);
+/* The same for a command on the data of a stopped node. False: `report` has got the reason, with a counter as `arg`. */
+must_use bool plugins_load_for_command(const struct config *config, config_report report, struct plugins *ret);
 void plugins_unload(struct plugins *plugins);
 
 #endif

@@ -9,7 +9,6 @@
 
 #include "base/clock.h"
 #include "cluster/store_check.h"
-#include "daemon/bus_error.h"
 #include "daemon/daemon.h"
 #include "daemon/plugins.h"
 #include "state/snapshot.h"
@@ -131,15 +130,9 @@ bool store_check_directory(const struct config *config, config_report report)
     struct plugins plugins;
     struct store_findings findings;
     struct error err;
-    int told = 0;
-    bus_errors_catch(NULL);
-    enum status status = plugins_load(config, report, &told, &plugins, &err);
-    if (status != STATUS_OK) {
-        if (told == 0)
-            print_problem(NULL, err.message);
+    if (!plugins_load_for_command(config, report, &plugins))
         return false;
-    }
-    status = check_with(config, &plugins, &findings, &err);
+    enum status status = check_with(config, &plugins, &findings, &err);
     if (status == STATUS_OK)
         print_findings(config, &findings);
     else

@@ -9,7 +9,6 @@
 
 #include "base/clock.h"
 #include "cluster/store_convert.h"
-#include "daemon/bus_error.h"
 #include "daemon/daemon.h"
 #include "daemon/plugins.h"
 #include "run/local_store.h"
@@ -69,14 +68,9 @@ bool store_convert_directory(const struct config *config, const char *to, config
         (void)printf("%s uses %s already\n", data_dir, to);
         return true;
     }
-    bus_errors_catch(NULL);
-    enum status status = plugins_load(config, report, &told, &plugins, &err);
-    if (status != STATUS_OK) {
-        if (told == 0)
-            report(&told, err.message);
+    if (!plugins_load_for_command(config, report, &plugins))
         return false;
-    }
-    status = convert(config, &plugins, to, &done, &err);
+    enum status status = convert(config, &plugins, to, &done, &err);
     if (status == STATUS_OK)
         (void)printf("%s: moved from %s to %s; all %" PRIu64 " rows are equal (%" PRIu64 " bytes)\n"
                      "The old files end in .old; delete them when the node works.\n"

@@ -9,7 +9,6 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "cluster/store_rows.h"
-#include "daemon/bus_error.h"
 #include "daemon/daemon.h"
 #include "daemon/plugins.h"
 #include "state/audit.h"
@@ -170,13 +169,8 @@ bool store_dump(const struct config *config, config_report report)
     struct plugins plugins;
     struct error err = {.code = STATUS_OK};
     int told = 0;
-    bus_errors_catch(NULL);
-    enum status status = plugins_load(config, report, &told, &plugins, &err);
-    if (status != STATUS_OK) {
-        if (told == 0)
-            report(&told, err.message);
+    if (!plugins_load_for_command(config, report, &plugins))
         return false;
-    }
     const struct store_check_config from = {
         .data_dir = config->cluster.data_dir,
         .log_dir = daemon_log_dir(config),
@@ -187,7 +181,7 @@ bool store_dump(const struct config *config, config_report report)
     struct dump dump = {.registry = plugins.registry, .err = {.code = STATUS_OK}};
     buffer_init(&dump.line, LINE_MAX_BYTES);
     buffer_init(&dump.part, LINE_MAX_BYTES);
-    status = store_rows(&from, print_row, &dump, &err);
+    enum status status = store_rows(&from, print_row, &dump, &err);
     if (status == STATUS_OK && dump.err.code == STATUS_OK && fflush(stdout) != 0)
         (void)error_set_errno(&dump.err, STATUS_IO, errno, "write to standard output");
     if (status != STATUS_OK || dump.err.code != STATUS_OK)

@@ -6,7 +6,6 @@
 #include "base/clock.h"
 #include "base/logging.h"
 #include "cluster/store_repair.h"
-#include "daemon/bus_error.h"
 #include "daemon/daemon.h"
 #include "daemon/plugins.h"
 #include "daemon/store_convert_command.h"
@@ -108,14 +107,9 @@ bool store_repair_directory(const struct config *config, const char *to, bool as
     struct store_repaired repaired;
     struct error err;
     int told = 0;
-    bus_errors_catch(NULL);
-    enum status status = plugins_load(config, report, &told, &plugins, &err);
-    if (status != STATUS_OK) {
-        if (told == 0)
-            report(&told, err.message);
+    if (!plugins_load_for_command(config, report, &plugins))
         return false;
-    }
-    status = repair(config, &plugins, to, as_restore, &repaired, &err);
+    enum status status = repair(config, &plugins, to, as_restore, &repaired, &err);
     if (status == STATUS_OK) {
         print_saved(&repaired);
         print_lost(&repaired);
