@@ -31,7 +31,8 @@ static void warn_of_twin(const struct cluster *cluster, const struct cluster_sta
     const bool yields = status->is_held || twin.has_precedence;
     warn(w, "another cluster of the same origin is running (node %s at %s); %s; stop the cluster that you do not want",
          twin.node, twin.address,
-         !yields                      ? "this cluster runs the jobs, and the other one holds them"
+         !yields && twin.running_since_ms == TWIN_SINCE_UNKNOWN ? "both run the jobs"
+         : !yields                    ? "this cluster runs the jobs, and the other one holds them"
          : twin.running_since_ms != 0 ? "the other one runs the jobs, and this cluster holds them"
                                       : "both hold the jobs");
 }

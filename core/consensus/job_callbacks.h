@@ -5,6 +5,8 @@
 
 #include "state/state.h"
 
+#define TWIN_SINCE_UNKNOWN INT64_MAX /* a copy of version 0.2.0, which cannot hold its jobs */
+
 /* Another cluster of the same origin (membership/origin.h). Texts are borrowed until the next turn of the loop. */
 struct twin {
     const char *node, *address; /* of one of its nodes */

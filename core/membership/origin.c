@@ -88,7 +88,7 @@ static bool is_active(const struct hello *twin)
 static bool runs_longer(const struct membership *membership, const struct hello *twin)
 {
     const int64_t own_ms = own_since_ms(membership);
-    if (twin->running_since_ms == 0)
+    if (twin->running_since_ms == 0 || twin->running_since_ms == TWIN_SINCE_UNKNOWN)
         return false;
     if (own_ms == twin->running_since_ms)
         return id_compare(&twin->cluster_id, &membership->self.cluster_id) < 0;
@@ -133,9 +133,11 @@ void origin_met_twin(struct membership *membership, const struct hello *remote)
         origin->first_ns = now;
     origin->met_ns = now;
     origin->twin = *remote;
-    /* Version 0.2.0 says nothing of its leader, and cannot hold its jobs. Without a leader it would have left. */
+    /* Version 0.2.0 says nothing of its leader, and cannot hold its jobs. Without a leader it would have left.
+     * If it is the copy, this cluster must not stop for it. */
     if ((remote->features & HELLO_TELLS_RUNNING) == 0 && now - origin->first_ns >= OLD_LASTS_NS)
-        origin->twin.running_since_ms = 1;
+        origin->twin.running_since_ms =
+            is_same(&membership->self.restored_from, &remote->cluster_id) ? 1 : TWIN_SINCE_UNKNOWN;
     warn(membership);
     if (membership->config.leader->twin != NULL)
         membership->config.leader->twin(membership->config.leader->arg);
@@ -143,6 +145,7 @@ void origin_met_twin(struct membership *membership, const struct hello *remote)
 
 /* --- a twin that replaces this cluster --- */
 
+/* The twin was restored after this cluster was founded. */
 static bool is_later(const struct hello *twin, const struct hello *self)
 {
     return is_same(&twin->restored_from, &self->cluster_id) ||

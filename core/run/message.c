@@ -86,7 +86,9 @@ static void append_failure(struct buffer *out, const cJSON *event)
         buffer_append_string(out, " is quarantined");
         return;
     }
+    const bool is_restored = strcmp(text_of(event, "reason"), reason_name(REASON_RESTORED)) == 0;
     buffer_append_string(out, strcmp(status, "timeout") == 0 ? " timed out"
+                              : is_restored                  ? " was lost in a restore"
                               : strcmp(status, "lost") == 0  ? " was lost with its node"
                                                              : " failed");
     const char *separator = " on ";

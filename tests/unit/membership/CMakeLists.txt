@@ -12,3 +12,5 @@ target_link_options(test_membership_removal PRIVATE ${fake} -Wl,--wrap=consensus
   -Wl,--wrap=membership_invites -Wl,--wrap=applier_state)
 chronos_unit_test(membership_voters SOURCES test_voters.c USES chronos_membership)
 target_link_options(test_membership_voters PRIVATE ${fake})
+chronos_unit_test(membership_origin SOURCES test_origin.c USES chronos_membership)
+target_link_options(test_membership_origin PRIVATE ${fake})

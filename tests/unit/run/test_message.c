@@ -74,6 +74,7 @@ static void test_sentences(void **state)
     } cases[] = {
         {"\"event\":\"failed\",\"status\":\"timeout\",\"count\":4", "a timed out (4 runs in a row)"},
         {"\"event\":\"failed\",\"status\":\"lost\"", "a was lost with its node"},
+        {"\"event\":\"failed\",\"status\":\"lost\",\"reason\":\"restored\"", "a was lost in a restore"},
         {"\"event\":\"recovered\",\"status\":\"success\",\"execution\":\"exec_1\"", "a succeeded again"},
         {"\"event\":\"recovered\"", "a is ok again"},
         {"\"event\":\"held\"", "a is held"},
