@@ -146,9 +146,21 @@ class Symptoms(ManualCase):
         wait_for(lambda: page.says('"critical"') in host.shell(page["curl"]), "the node to notice")
         self.assertEqual(host.request("POST", "/api/v1/jobs/tick/trigger").json["code"], TROUBLESHOOTING["A request fails"].says("DISK_FULL"))
         self.assertIn("/srv/other", host.shell(page["du -xh"]))
+        self.assertIn("/var/lib/chronos/log", host.shell(page["df -h"]))
         self.pass_a_due_time()
         host.shell("rm /srv/other/file")
-        page.says("The node notices it by itself")
+        page.says("The node notices it within ten seconds")
+        self.account(host, MISSED)
+
+    def test_keep_less_on_a_full_disk(self):
+        page, host = TROUBLESHOOTING["Keep less"], self.one_node()
+        reserve = host.path("/var/lib/chronos/" + TROUBLESHOOTING["The reserve"].says("reserve"))
+        wait_for(lambda: reserve.exists() and reserve.stat().st_size == 4 << 20, "a quarter of storage.min_free")
+        host.shell("systemctl stop chronos; mkdir /srv/other")
+        host.shell("cat /dev/zero >/srv/other/file", code=1)
+        self.assertIn('"disk":"critical"', host.shell(page["retention.conf"]))
+        self.assertIn("RETENTION=1d", host.shell("systemctl show -p Environment chronos"))
+        host.shell("rm /srv/other/file")
         self.account(host, MISSED)
 
     def test_a_certificate_is_refused(self):

@@ -112,7 +112,9 @@ class Stage:
         """Whether this open run can't go on before the test does something."""
         if run["status"] == "running":
             return run["id"] in self.commands.waiting()
-        return run["reason"] in ("paused", "no_node", "ping") or (run["reason"] in ("waiting", "lock") and bool(self.commands.waiting()))
+        if run["reason"] == "no_node":  # a new leader waits for the first beat of each node
+            return run.get("node_id") not in {node.name for node in self.cluster.running()}
+        return run["reason"] in ("paused", "ping") or (run["reason"] in ("waiting", "lock") and bool(self.commands.waiting()))
 
     def activity(self):
         """What still goes on, and the state of all runs."""
