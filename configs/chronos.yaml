@@ -183,6 +183,8 @@ backup:
 secrets:
   # Encrypts secret variables of jobs; the same file on all nodes. `openssl rand -hex 32` makes a key.
   #key_file: /etc/chronos/secrets.key
+  # Jobs may refer only to these folders and environment variables.
+  #references: [/etc/chronos/secrets, "APP_*"]
 
 security:
   # The node refuses to start if its API listens beyond this machine without tokens, if every account of the machine could run commands,

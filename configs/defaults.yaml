@@ -115,6 +115,7 @@ backup:
 
 secrets:
   key_file: ""              # none: variables cannot be secret
+  references: []            # all but those of the node itself
 
 security:
   strict: false

@@ -145,7 +145,9 @@ struct config {
         uint32_t role_count;
     } oidc;
     struct {
-        char *key_file; /* NULL: no secret variables */
+        char *key_file;    /* NULL: no secret variables */
+        char **references; /* reference_count absolute paths and names of variables; none: no limit */
+        uint32_t reference_count;
     } secrets;
     bool security_strict;
 };

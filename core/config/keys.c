@@ -77,7 +77,8 @@ const struct config_key config_keys[] = {
      COUNTED_BY(cluster_raft.peer_count),
      .flags = KEY_HOST_NAME,
      .maximum = CONFIG_LIST_MAX,
-     .help = "Addresses of nodes that a new node asks to join their cluster. One that answers is enough."},
+     .help =
+         "Addresses of nodes that a new node asks to join their cluster. One that answers is enough. A node with data calls them when it has no leader."},
     {.path = "cluster.raft.bootstrap",
      .type = &config_type_bool,
      AT(cluster_raft.bootstrap),
@@ -583,6 +584,13 @@ const struct config_key config_keys[] = {
      .maximum = CONFIG_TEXT_MAX,
      .help = "File with the keys that encrypt secret variables, the same on all nodes: lines of 64 "
              "hexadecimal digits, as `openssl rand -hex 32` makes them. SIGHUP reads it again."},
+    {.path = "secrets.references",
+     .type = &config_type_references,
+     AT(secrets.references),
+     COUNTED_BY(secrets.reference_count),
+     .maximum = CONFIG_LIST_MAX,
+     .help = "Folders, files and environment variables that references in jobs may use: absolute paths, and names such "
+             "as `HOOK_URL` or `APP_*`. Empty: all but those of the node itself."},
 
     {.path = "security.strict",
      .type = &config_type_bool,

@@ -1,6 +1,7 @@
-/* Lists: addresses and plugins. */
+/* Lists: addresses, targets of references, and plugins. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/limits.h"
 #include "config/values.h"
@@ -32,7 +33,7 @@ static void strings_free(char **strings, uint32_t count)
     free(strings);
 }
 
-static void clear_addresses(struct config *config, const struct config_key *key)
+static void clear_strings(struct config *config, const struct config_key *key)
 {
     char ***member = value_member(config, key);
     strings_free(*member, *count_member(config, key));
@@ -48,8 +49,13 @@ static struct key_path element_path(const struct config_key *key, uint32_t index
     return path;
 }
 
+/* Returns the element's value, which the caller frees; NULL after a report. */
+typedef char *(*read_element)(struct loader *loader, const char *path, const struct tree *element, const char *text,
+                              uint32_t flags);
+
 /* Checks every element, so that every problem is reported. */
-static bool fill_addresses(struct loader *loader, const struct config_key *key, const struct tree *value, char **out)
+static bool fill_strings(struct loader *loader, const struct config_key *key, const struct tree *value,
+                         read_element read, char **out)
 {
     bool good = true;
     uint32_t index = 0;
@@ -60,33 +66,60 @@ static bool fill_addresses(struct loader *loader, const struct config_key *key, 
         }
         struct key_path path = element_path(key, index);
         const char *text = value_text(loader, path.text, element);
-        out[index] = text ? value_address(loader, path.text, element, text, key->flags) : NULL;
+        out[index] = text ? read(loader, path.text, element, text, key->flags) : NULL;
         good = good && out[index];
     }
     return good;
 }
 
-static bool set_addresses(struct loader *loader, const struct config_key *key, const struct tree *value)
+static bool set_strings(struct loader *loader, const struct config_key *key, const struct tree *value,
+                        read_element read)
 {
     uint32_t count = 0;
     if (!check_list(loader, key, value, &count))
         return false;
-    char **addresses = NULL;
+    char **strings = NULL;
     if (count > 0) {
-        addresses = calloc(count, sizeof *addresses);
-        if (!addresses)
+        strings = calloc(count, sizeof *strings);
+        if (!strings)
             return loader_out_of_memory(loader);
-        if (!fill_addresses(loader, key, value, addresses)) {
-            strings_free(addresses, count);
+        if (!fill_strings(loader, key, value, read, strings)) {
+            strings_free(strings, count);
             return false;
         }
     }
-    clear_addresses(loader->config, key);
-    *(char ***)value_member(loader->config, key) = addresses;
+    clear_strings(loader->config, key);
+    *(char ***)value_member(loader->config, key) = strings;
     *count_member(loader->config, key) = count;
     return true;
 }
-const struct config_type config_type_addresses = {"list of addresses", set_addresses, clear_addresses};
+
+static bool set_addresses(struct loader *loader, const struct config_key *key, const struct tree *value)
+{
+    return set_strings(loader, key, value, value_address);
+}
+const struct config_type config_type_addresses = {"list of addresses", set_addresses, clear_strings};
+
+static char *read_reference(struct loader *loader, const char *path, const struct tree *element, const char *text,
+                            uint32_t flags)
+{
+    const size_t size = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_");
+    const bool is_name = strcmp(text + size, "*") == 0 || (size > 0 && text[size] == '\0');
+    char *copy = NULL;
+    (void)flags;
+    if (!is_name && text[0] != '/')
+        (void)loader_refuse(loader, path, element->line,
+                            "must be an absolute path, or the name of a variable, which may end with *");
+    else
+        (void)value_take_string(loader, &copy, text); /* reports a failure, and leaves NULL */
+    return copy;
+}
+
+static bool set_references(struct loader *loader, const struct config_key *key, const struct tree *value)
+{
+    return set_strings(loader, key, value, read_reference);
+}
+const struct config_type config_type_references = {"list of paths and names", set_references, clear_strings};
 
 /* ---- plugins ---- */
 

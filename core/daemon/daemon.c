@@ -26,6 +26,7 @@
 #include "daemon/scheduler_loading.h"
 #include "daemon/leader.h"
 #include "daemon/plugins.h"
+#include "daemon/references.h"
 #include "daemon/service.h"
 #include "daemon/starting.h"
 #include "daemon/shutdown_handover.h"
@@ -886,6 +887,8 @@ enum status daemon_run(const struct config *config, const struct config_sources 
         status = checks_tls(config, report, arg, err);
     if (status == STATUS_OK)
         status = checks_backup(config, report, arg, err);
+    if (status == STATUS_OK)
+        status = references_guard(config, sources->file, err);
     json_memory_keep();
     if (status == STATUS_OK && uv_loop_init(&node.loop) != 0)
         status = error_set(err, STATUS_INTERNAL, "make the event loop");

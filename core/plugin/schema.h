@@ -71,6 +71,8 @@ struct plugin_secret_resolver {
 /* Reads secrets from environment variables and files (regular files of at most 64 KiB, without one trailing newline).
  * Blocks. */
 extern const struct plugin_secret_resolver plugin_secret_resolver_system;
+/* The same for jobs. The daemon sets its `arg` to a struct reference_guard before threads start; NULL: no guard. */
+extern struct plugin_secret_resolver plugin_secret_resolver_jobs;
 must_use enum status plugin_schema_params(const struct plugin_schema *schema, enum plugin_scope scope,
                                           const cJSON *config, const struct plugin_secret_resolver *resolver,
                                           struct plugin_params *ret, struct error *err);

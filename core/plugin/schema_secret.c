@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "base/text_encoding.h"
+#include "plugin/reference_guard.h"
 #include "plugin/schema_internal.h"
 
 static enum status append_secret(struct buffer *out, const char *data, size_t size, struct error *err)
@@ -18,8 +19,11 @@ static enum status append_secret(struct buffer *out, const char *data, size_t si
     return out->failed ? error_set(err, out->failed, "the secret does not fit") : STATUS_OK;
 }
 
-static enum status resolve_env(const char *name, struct buffer *out, struct error *err)
+static enum status resolve_env(const struct reference_guard *guard, const char *name, struct buffer *out,
+                               struct error *err)
 {
+    if (guard != NULL && reference_guard_check_name(guard, name, err) != STATUS_OK)
+        return error_wrap(err, "environment variable %.128s", name);
     const char *value = getenv(name);
     if (!value)
         return error_set(err, STATUS_NOT_FOUND, "the environment variable %.128s is not set on this node", name);
@@ -84,31 +88,33 @@ static enum status append_file(int fd, struct buffer *out, struct error *err)
 
 /* Follows symbolic links, because container platforms mount secrets as links. O_NONBLOCK, because opening a pipe could
  * block. */
-static enum status resolve_file(const char *path, struct buffer *out, struct error *err)
+static enum status resolve_file(const struct reference_guard *guard, const char *path, struct buffer *out,
+                                struct error *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    enum status status;
-    if (fd < 0) {
-        int cause = errno;
+    const int cause = errno;
+    enum status status = guard != NULL ? reference_guard_check_file(guard, path, fd, err) : STATUS_OK;
+    if (status == STATUS_OK && fd < 0) {
         status = cause == ENOENT ? STATUS_NOT_FOUND : cause == EACCES ? STATUS_FORBIDDEN : STATUS_IO;
         (void)error_set_errno(err, status, cause, "cannot open");
-    } else {
+    } else if (status == STATUS_OK) {
         status = append_file(fd, out, err);
-        close(fd);
     }
+    if (fd >= 0)
+        close(fd);
     return status == STATUS_OK ? STATUS_OK : error_wrap(err, "secret file %.200s", path);
 }
 
 static enum status resolve_system(void *arg, const char *kind, const char *name, struct buffer *out, struct error *err)
 {
-    (void)arg;
     if (strcmp(kind, "env") == 0)
-        return resolve_env(name, out, err);
+        return resolve_env(arg, name, out, err);
     if (strcmp(kind, "file") == 0)
-        return resolve_file(name, out, err);
+        return resolve_file(arg, name, out, err);
     if (strcmp(kind, "var") == 0)
         return error_set(err, STATUS_INVALID, "${var:%.64s} is only for jobs; use ${env:NAME} or ${file:/path}", name);
     return error_set(err, STATUS_INVALID, "\"%.16s\" is no kind of reference", kind);
 }
 
 const struct plugin_secret_resolver plugin_secret_resolver_system = {.resolve = resolve_system, .arg = NULL};
+struct plugin_secret_resolver plugin_secret_resolver_jobs = {.resolve = resolve_system, .arg = NULL};

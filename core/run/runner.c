@@ -373,8 +373,8 @@ enum status runner_review(const struct runner *runner, const char *executor, con
     struct plugin_params params;
     if (extension == NULL)
         return STATUS_OK;
-    if (plugin_schema_params(component->schema, PLUGIN_SCOPE_JOB, config, &plugin_secret_resolver_system, &params,
-                             err) != STATUS_OK)
+    if (plugin_schema_params(component->schema, PLUGIN_SCOPE_JOB, config, &plugin_secret_resolver_jobs, &params, err) !=
+        STATUS_OK)
         return STATUS_OK; /* its run says what is wrong */
     const struct chronos_run run = run_to_check(runner, params.items, params.count, job_name);
     struct chronos_error from = {.struct_size = sizeof from};

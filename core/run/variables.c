@@ -92,7 +92,7 @@ static enum status resolve(void *arg, const char *kind, const char *name, struct
     const struct variables *variables = arg;
     struct variable ignored;
     if (strcmp(kind, "var") != 0)
-        return plugin_secret_resolver_system.resolve(plugin_secret_resolver_system.arg, kind, name, out, err);
+        return plugin_secret_resolver_jobs.resolve(plugin_secret_resolver_jobs.arg, kind, name, out, err);
     struct bytes document = find_row(variables->rows, name);
     if (document.size == 0)
         return error_set(err, STATUS_NOT_FOUND, "there is no variable \"%.128s\"", name);

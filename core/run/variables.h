@@ -14,7 +14,7 @@ must_use enum status variables_find(struct bytes json, struct buffer *names, str
 must_use enum status variables_take(const struct state *state, struct bytes names, struct bytes more,
                                     struct buffer *ret_rows, struct error *err);
 
-/* Resolves ${var:NAME} from these rows, and other references as plugin_secret_resolver_system does. `keys` may be
+/* Resolves ${var:NAME} from these rows, and other references as plugin_secret_resolver_jobs does. `keys` may be
  * NULL. */
 struct variables {
     struct bytes rows;

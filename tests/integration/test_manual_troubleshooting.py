@@ -41,6 +41,7 @@ class Starts(ManualCase):
         host.shell("systemd-run --unit other systemd-socket-activate -l 127.0.0.1:8080 true")
         wait_for(lambda: "127.0.0.1:8080" in host.shell(page["ss -ltnp"]), "the other program to listen")
         self.refuses(host, 1, page.says("listen on 127.0.0.1:8080: in use by another program"))
+        self.assertIn("references: [/etc/chronos/secrets]", host.shell("cat /etc/chronos/installation.yaml"))
         host.shell("systemctl stop other; rm /etc/chronos/installation.yaml /etc/chronos/tokens")
 
         config.write_text(right.replace("0.0.0.0", "127.0.0.1") + "security: {strict: true}\n")

@@ -1,0 +1,76 @@
+# ctest: once
+"""${file:...} and ${env:...} in a job never reach what belongs to the node, and obey secrets.references."""
+import os
+import tempfile
+import unittest
+from pathlib import Path
+
+from harness import Node, TestCase
+
+OWN, UNLISTED = "belongs to the node itself", "secrets.references"
+
+
+class References(TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="chronos-test-")
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+        (self.folder / "secrets").mkdir()
+        for name, text in (("secrets/hook", "for-jobs"), ("secrets.key", "ab" * 32), ("secrets-2", "other"), ("of-node", "/")):
+            (self.folder / name).write_text(text)
+
+    def start(self, references="[]"):
+        self.node = Node(f"""
+secrets: {{key_file: {self.folder}/secrets.key, references: {references}}}
+executors:
+  shell: {{defaults: {{cwd: "${{file:{self.folder}/of-node}}${{env:OF_NODE}}"}}}}
+""", environment={"APP_TOKEN": "app", "APP": "exact", "OTHER": "other", "OF_NODE": "tmp", "CHRONOS_TOKEN": "x"})
+        self.addCleanup(self.node.close)
+        self.node.start()
+
+    def read(self, reference):
+        """What a job prints, or its error."""
+        config = {"command": "cat", "stdin": "${%s}" % reference}
+        job = self.node.create(name=f"job-{len(self.node.get('/api/v1/jobs').json['jobs'])}", schedule="@manually", executor="shell",
+                               config=config)
+        run = self.node.ended(self.node.trigger(job["name"])["id"])
+        tried = self.node.post("/api/v1/executors/shell/test", {"config": config})
+        self.assertEqual(tried.json.get("output") or "", run["output"] or "", tried)
+        return run["output"] if run["status"] == "success" else run["error"]
+
+    def test_the_nodes_own_by_any_path(self):
+        self.start()
+        key, secrets = self.folder / "secrets.key", self.folder / "secrets"
+        (secrets / "soft").symlink_to(key)
+        (secrets / "data").symlink_to(self.node.data_dir)
+        os.link(key, secrets / "hard")
+        for path in (key, secrets / "soft", secrets / "hard", secrets / "../secrets.key", secrets / "data/chronos-data",
+                     self.node.work / "chronos.yaml", f"/proc/self/root{key}", "/proc/self/cmdline", self.folder / "of-node"):
+            self.assertIn(OWN, self.read(f"file:{path}"), path)
+        for name in ("CHRONOS_TOKEN", "CHRONOS_STORAGE_BACKEND", "OF_NODE"):
+            self.assertIn(OWN, self.read(f"env:{name}"), name)
+        self.assertEqual([self.read(f"file:{self.folder}/secrets-2"), self.read("env:OTHER")], ["other", "other"])
+
+    def test_only_what_is_listed(self):
+        secrets = self.folder / "secrets"
+        self.start(f"[{secrets}, APP, 'APP_*', 'CHRONOS_*']")
+        (secrets / "inside").symlink_to("hook")
+        (secrets / "outside").symlink_to(self.folder / "secrets-2")
+        self.assertEqual([self.read(r) for r in (f"file:{secrets}/hook", f"file:{secrets}/inside", "env:APP", "env:APP_TOKEN")],
+                         ["for-jobs", "for-jobs", "exact", "app"])
+        for reference in (f"file:{secrets}-2", f"file:{secrets}/outside", f"file:{secrets}/../secrets-2", "file:/no/such/file",
+                          "env:OTHER", "env:APPLE"):
+            self.assertIn(UNLISTED, self.read(reference), reference)
+        self.assertIn("No such file", self.read(f"file:{secrets}/missing"))
+        self.assertIn(OWN, self.read("env:CHRONOS_TOKEN"))
+
+    def test_a_wrong_entry_is_named(self):
+        for wrong in ("secrets/hook", "'A*B'", "''"):
+            node = Node(f"secrets: {{references: [{wrong}]}}")
+            self.addCleanup(node.close)
+            self.assertEqual(node.spawn().wait_exit(), 78)
+            self.assertIn("secrets.references.0", node.log())
+
+
+if __name__ == "__main__":
+    unittest.main()
