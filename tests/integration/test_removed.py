@@ -88,7 +88,7 @@ class Removed(Secure):
         wait_for(lambda: any(told in n.log() for n in others), "it to be refused again")
         self.assertNotIn(fresh.name, self.names(others[0]))
         self.assertEqual(fresh.status()["peers"], [])
-        self.assertEqual(fresh.get("/api/v1/jobs").json["jobs"], [])
+        self.problem(fresh.get("/api/v1/jobs"), 503, "NO_LEADER", "no cluster yet")
         joined = self.ctl(others[0], *remedy.split()[1:])
         self.assertEqual(joined.returncode, 0, joined)
         self.cluster.settle()
