@@ -37,7 +37,8 @@ grep -Eq '^Max open files +65536 +65536' "/proc/$pid/limits"
 [ -z "$(find /var/lib/chronos -mindepth 1 -perm /077)" ]
 
 # Memory is counted in another cgroup after the first run with limits, so check before and after.
-systemctl set-property --runtime chronos MemoryMax=100M
+# The data directory is on tmpfs here, so its reserve of 64 MiB counts as memory of the service.
+systemctl set-property --runtime chronos MemoryMax=164M
 run exhausted 'tail /dev/zero'
 says "the service or the machine had no more memory" /tmp/exhausted
 run memory 'tail /dev/zero | cat' '  limits: {memory: 32MiB}'

@@ -33,7 +33,8 @@ static void check_hello(struct bytes payload)
     buffer_init(&encoded, TRANSPORT_HELLO_MAX);
     hello_encode(&hello, &encoded);
     /* An HTTP address that is none is left out. Messages of version 0.1.0 end before `founders`. */
-    size_t sent = encoded.size - sizeof(uint32_t) - strlen(hello.http_address);
+    const size_t times_size = sizeof hello.restored_ms + sizeof hello.running_since_ms;
+    size_t sent = encoded.size - times_size - sizeof(uint32_t) - strlen(hello.http_address);
     size_t read = payload.size >= sent ? sent : sent - sizeof hello.founders;
     CHECK(encoded.failed == STATUS_OK && (read == sent || (read == payload.size && hello.founders == 0)));
     CHECK(memcmp(encoded.data, payload.data, read) == 0);
