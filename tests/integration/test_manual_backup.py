@@ -217,6 +217,8 @@ class Disasters(ManualCase):
         page.says("Stop **all** nodes of the other one.")
         for host in old:
             host.shell("systemctl stop chronos")
+            host.configure([new, *old])
+        page.says("add a node of the chosen one to their `cluster.raft.peers`")
         new.shell(page["pause delete"])
         for host in old:
             host.shell("systemctl start --no-block chronos")

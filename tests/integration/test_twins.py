@@ -133,6 +133,7 @@ class Twins(Case):
                 node.stop()
             self.assertLess(copy.delete(f"/api/v1/pauses/{HOLD}").status, 300)
             self.runs_on(copy)
+            self.joins_anew(production.nodes[2].begin())  # its peers do not name the copy
 
     def test_the_old_cluster_starts_late(self):
         """Only the restored node knows the others, and they elect a leader before it calls."""
