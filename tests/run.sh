@@ -136,7 +136,8 @@ fi
 
 if [ "$mode" = long ]; then
     export CHRONOS_LAWS_SEED="${CHRONOS_LAWS_SEED:-random}" CHRONOS_LAWS_SECONDS="${CHRONOS_LAWS_SECONDS:-600}" SIM_SECONDS="${SIM_SECONDS:-600}"
-    suite build -R '^integration\.laws|^sim\.explore'
+    export CHRONOS_TEST_SEEDS="${CHRONOS_TEST_SEEDS:-200}"
+    suite build -R '^integration\.(laws|store_repair)|^sim\.explore'
     check "disasters" python3 -B tests/integration/faults/run.py --all --fault disasters --minutes 5
     finish
 fi

@@ -17,7 +17,7 @@ from members import QUIET, Cluster, write
 JOBS = "/api/v1/jobs"
 STORE_FILE = "data.mdb" if BACKEND == "lmdb" else "store.db"
 ENTRY, HARD = 4, 3
-SEEDS = int(os.environ.get("CHRONOS_TEST_SEEDS", "60"))
+SEEDS = int(os.environ.get("CHRONOS_TEST_SEEDS", "20"))
 
 
 def tree(*directories):
