@@ -41,8 +41,8 @@ must_use enum status store_convert_end(const char *data_dir, const char *backend
 
 /* Removes what an interrupted store_shrink has left. True: the disk is low, and the store is large enough to matter. */
 bool store_shrink_begin(const char *data_dir, const char *name, int64_t min_free_bytes);
-/* Replaces the store by a copy in the backend `from`, which has no free pages. Logs the result. If the disk has no room
- * for the copy, the store stays as it is. */
+/* Replaces the store by a compact copy in the backend `from`, and logs the result. Without free space for the copy, the
+ * store stays as it is. */
 void store_shrink(const struct store_convert_config *config, const char *name);
 
 #endif

@@ -40,6 +40,7 @@ must_use enum status membership_open(const struct membership_config *config, str
 void membership_free(struct membership *membership); /* accepts NULL; waiters get no answer */
 /* How this node introduces itself on new links. Borrowed. */
 const struct hello *membership_introduce(struct membership *membership);
+/* Sets the fields that change over time, just before the introduction is sent. */
 void membership_complete_introduction(const struct membership *membership, struct hello *self);
 void membership_publish_http(struct membership *membership, const char *address); /* before the first link */
 /* NULL: no links any more. Borrowed */

@@ -66,7 +66,7 @@ void membership_set_held(struct membership *membership, bool is_held)
     origin_follow(membership, membership->searching.is_led);
 }
 
-void origin_introduce(const struct membership *membership, struct hello *self)
+void membership_complete_introduction(const struct membership *membership, struct hello *self)
 {
     self->running_since_ms = own_since_ms(membership);
     self->features |= HELLO_TELLS_RUNNING | (membership->origin.is_held ? HELLO_HELD : 0);

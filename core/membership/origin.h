@@ -27,8 +27,8 @@ void origin_met_twin(struct membership *membership, const struct hello *remote);
 /* Members pass on since when their cluster runs, so that a rolling restart is no break. */
 void origin_met_member(struct membership *membership, const struct hello *remote);
 void origin_follow(struct membership *membership, bool is_led);
-void origin_introduce(const struct membership *membership, struct hello *self); /* sets what changes over time */
-/* Such a node does not campaign, so that two nodes of the old cluster cannot start it again. */
+/* A twin replaces this node's cluster. The node does not campaign, so that two nodes of the old cluster cannot start it
+ * again. */
 bool origin_is_superseded(const struct membership *membership);
 void origin_look(struct membership *membership); /* called ten times a second: a superseded node leaves its cluster */
 

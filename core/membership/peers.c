@@ -296,11 +296,6 @@ const struct hello *membership_introduce(struct membership *membership)
     return &membership->self;
 }
 
-void membership_complete_introduction(const struct membership *membership, struct hello *self)
-{
-    origin_introduce(membership, self);
-}
-
 void membership_connect(struct membership *membership, struct transport *transport)
 {
     membership->transport = transport;
