@@ -78,18 +78,9 @@ static const char *value_of(const char *tag)
 
 bool scope_has_document(const struct scope *scope, const cJSON *document)
 {
-    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(document, "tags");
     const char *name = text_of(document, "name");
-    if (scope_is_all(scope))
-        return true;
-    if (name == NULL || !has_name(scope, name))
-        return false;
-    for (const char *tag = NULL; (tag = texts_next(tags_of(scope), tag)) != NULL;) {
-        const char *value = value_for(tags, tag);
-        if (value == NULL || strcmp(value, value_of(tag)) != 0)
-            return false;
-    }
-    return true;
+    return scope_is_all(scope) || (name != NULL && !job_name_is_hidden(name) &&
+                                   scope_matches(scope, name, cJSON_GetObjectItemCaseSensitive(document, "tags")));
 }
 
 enum status scope_lookup(struct state_view *view, struct bytes text, const struct scope *scope, struct id *ret,

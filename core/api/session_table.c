@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/resource_rows.h"
+#include "state/resource_rows.h"
 #include "base/clock.h"
 #include "base/json.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/resource_rows.h"
+#include "state/resource_rows.h"
 #include "base/clock.h"
 #include "base/json.h"
 
@@ -47,19 +47,6 @@ static int64_t time_of(const cJSON *document, const char *key, int64_t fallback_
     return text[0] != '\0' && time_parse(text, strlen(text), &ms, &ignored) == STATUS_OK ? ms : fallback_ms;
 }
 
-static bool read_scope(const cJSON *document, struct scope *ret)
-{
-    const char *prefix = text_of(document, "name_prefix");
-    const cJSON *tag;
-    if (strlen(prefix) >= sizeof ret->name_prefix)
-        return false;
-    memcpy(ret->name_prefix, prefix, strlen(prefix) + 1);
-    cJSON_ArrayForEach(tag, cJSON_GetObjectItemCaseSensitive(document, "tags"))
-        if (!cJSON_IsString(tag) || !scope_add_tag(ret, tag->string, tag->valuestring))
-            return false;
-    return true;
-}
-
 static bool read_document(const cJSON *document, struct issued_token *ret)
 {
     const char *digest = text_of(document, "digest");
@@ -68,7 +55,7 @@ static bool read_document(const cJSON *document, struct issued_token *ret)
     ret->end_ms = time_of(document, "expires_at", INT64_MAX);
     ret->end_ms = withdrawn_ms < ret->end_ms ? withdrawn_ms : ret->end_ms;
     ret->used_ms = time_of(document, "last_used_at", 0);
-    return role_parse(text_of(document, "role"), &ret->caller.role) && read_scope(document, &ret->caller.scope) &&
+    return role_parse(text_of(document, "role"), &ret->caller.role) && scope_read(document, &ret->caller.scope) &&
            (ret->is_withdrawn || token_digest_parse((struct bytes){digest, strlen(digest)}, ret->digest));
 }
 

@@ -6,26 +6,12 @@
 #include <stdint.h>
 
 #include "base/limits.h"
-#include "base/status.h"
+#include "base/scope.h"
 
 /* Each role may also do what those before it may. */
 enum role { ROLE_NONE, ROLE_VIEWER, ROLE_OPERATOR, ROLE_EDITOR, ROLE_ADMINISTRATOR, ROLE_COUNT };
 const char *role_name(enum role role);             /* "viewer"; ROLE_NONE: "none" */
 bool role_parse(const char *text, enum role *ret); /* false: no role has this name */
-
-/* The jobs that a role is for. All zero: all jobs. */
-struct scope {
-    char name_prefix[JOB_NAME_MAX + 1]; /* "": any name */
-    uint32_t tags_size;
-    char tags[SCOPE_TAGS_MAX]; /* "key=value", NUL and so on; a job has all of them */
-};
-bool scope_is_all(const struct scope *scope);
-bool scope_equals(const struct scope *a, const struct scope *b); /* as they are written: the order of tags counts */
-/* Writes "name prefix etl-, tags team=data, env=prod", and returns `out`. */
-enum { SCOPE_TEXT_SIZE = JOB_NAME_MAX + 2 * SCOPE_TAGS_MAX + 32 };
-const char *scope_text(const struct scope *scope, char out[SCOPE_TEXT_SIZE]);
-/* False: there is no room. */
-must_use bool scope_add_tag(struct scope *scope, const char *key, const char *value);
 
 struct caller {
     char name[TOKEN_NAME_MAX + 1]; /* of the token or person; "": he sent none, or none is needed */
@@ -36,7 +22,7 @@ struct caller {
     /* chronosctl 0.1 or 0.2, whose `apply` and `diff` take each unknown member of a job, lock or notifier for a change
      */
     bool is_old_chronosctl;
-    struct scope scope;
+    struct scope scope; /* the jobs that the role is for */
 };
 
 #endif

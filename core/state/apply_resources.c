@@ -1,5 +1,5 @@
-/* RESOURCE_PUT, RESOURCE_DELETE: calendars, locks, pauses, tokens, variables and sessions. The API has checked the
- * documents. */
+/* RESOURCE_PUT, RESOURCE_DELETE: calendars, locks, pauses, tokens, variables, sessions and teams. The API has
+ * checked the documents. */
 #include <string.h>
 
 #include "state/apply_internal.h"
@@ -19,13 +19,17 @@ static enum status load(struct apply *a, const struct resource_key *key, struct 
     return status;
 }
 
+static bool is_known(const struct apply *a, enum resource_kind kind)
+{
+    return kind != RESOURCE_TEAM || a->is_level_3;
+}
+
 static uint32_t limit_of(enum resource_kind kind)
 {
     static const uint32_t limits[RESOURCE_KIND_COUNT] = {
-        [RESOURCE_CALENDAR] = CALENDARS_MAX, [RESOURCE_LOCK] = LOCKS_MAX,
-        [RESOURCE_PAUSE] = PAUSES_MAX,       [RESOURCE_TOKEN] = ISSUED_TOKENS_MAX,
-        [RESOURCE_VARIABLE] = VARIABLES_MAX, [RESOURCE_SESSION] = SESSIONS_MAX,
-        [RESOURCE_SIGN_IN_KEY] = 1};
+        [RESOURCE_CALENDAR] = CALENDARS_MAX,  [RESOURCE_LOCK] = LOCKS_MAX,         [RESOURCE_PAUSE] = PAUSES_MAX,
+        [RESOURCE_TOKEN] = ISSUED_TOKENS_MAX, [RESOURCE_VARIABLE] = VARIABLES_MAX, [RESOURCE_SESSION] = SESSIONS_MAX,
+        [RESOURCE_SIGN_IN_KEY] = 1,           [RESOURCE_TEAM] = TEAMS_MAX};
     return limits[kind];
 }
 
@@ -67,7 +71,7 @@ enum status apply_resource_put(struct apply *a)
     struct resource_row present, row;
     bool fits = true;
     take_resource_put(&a->body, &put);
-    if (!reader_done(&a->body) || put.document.size == 0)
+    if (!reader_done(&a->body) || put.document.size == 0 || !is_known(a, put.kind))
         return apply_malformed(a);
     if (put.kind == RESOURCE_PAUSE) /* for a repeated request, which then finds it */
         (void)id_parse(PAUSE_ID_PREFIX, put.name, strlen(put.name), &a->result->id);
@@ -104,7 +108,7 @@ enum status apply_resource_delete(struct apply *a)
     struct resource_row present;
     bool is_used = false;
     take_resource_put(&a->body, &command);
-    if (!reader_done(&a->body) || command.document.size != 0)
+    if (!reader_done(&a->body) || command.document.size != 0 || !is_known(a, command.kind))
         return apply_malformed(a);
     struct resource_key key = resource_key(command.kind, command.name);
     enum status status = load(a, &key, &present);

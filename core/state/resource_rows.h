@@ -1,6 +1,6 @@
 /* For tables in memory that follow the rows of one kind of resource. */
-#ifndef CHRONOS_API_RESOURCE_ROWS_H
-#define CHRONOS_API_RESOURCE_ROWS_H
+#ifndef CHRONOS_STATE_RESOURCE_ROWS_H
+#define CHRONOS_STATE_RESOURCE_ROWS_H
 
 #include "state/state.h"
 

@@ -1,4 +1,4 @@
-#include "api/resource_rows.h"
+#include "state/resource_rows.h"
 
 #include "base/codec.h"
 
