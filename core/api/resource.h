@@ -116,6 +116,8 @@ bool resource_name_read(struct bytes text, char out[JOB_NAME_TEXT_SIZE]);
 
 /* --- resource_change.c --- */
 
+/* For a `build`: refuses with the message or the errors that `next` has. Returns false. */
+bool resource_refuse(struct resource_next *next, enum status code, bool is_final);
 /* The executor does not accept the config. */
 void resource_refuse_config(const struct error *err, struct field_errors *errors);
 /* For a `build`: makes the command that stores `written`, or deletes the resource if that is empty. */

@@ -563,3 +563,11 @@ void resource_change(struct api *api, const struct http_request *request, const 
     else
         attempt(operation);
 }
+
+bool resource_refuse(struct resource_next *next, enum status code, bool is_final)
+{
+    next->err.code = code;
+    next->step = RESOURCE_REFUSE;
+    next->is_final = is_final;
+    return false;
+}

@@ -24,13 +24,6 @@ enum {
 
 static const uint8_t front = RESOURCE_TOKEN;
 
-static void refuse(struct resource_next *next, enum status code, bool is_final)
-{
-    next->err.code = code;
-    next->step = RESOURCE_REFUSE;
-    next->is_final = is_final;
-}
-
 /* --- a new token --- */
 
 /* INT64_MAX: it has no end. */
@@ -149,7 +142,7 @@ static void build_new(struct resource_edit *edit, struct state_view *view, struc
     const struct tokens *of_file = edit->api->tokens;
     struct resource present;
     if (!write_document(edit, &next->errors)) {
-        refuse(next, STATUS_INVALID, true);
+        resource_refuse(next, STATUS_INVALID, true);
         return;
     }
     enum status status = get_token(view, edit->name, &present, &next->err);
@@ -163,7 +156,7 @@ static void build_new(struct resource_edit *edit, struct state_view *view, struc
     else if (status == STATUS_NOT_FOUND && people_find(edit->api, edit->name) != NULL)
         status = error_set_field(&next->err, STATUS_NAME_TAKEN, "/name", "auth.users has \"%s\"", edit->name);
     if (status != STATUS_NOT_FOUND) {
-        refuse(next, status, false);
+        resource_refuse(next, status, false);
         return;
     }
     put_token(edit->name, RESOURCE_VERSION_NONE, buffer_bytes(&edit->written), command);
@@ -214,7 +207,7 @@ static void build_token(struct resource_edit *edit, struct state_view *view, con
         return;
     }
     if (status != STATUS_OK) {
-        refuse(next, status, true);
+        resource_refuse(next, status, true);
         return;
     }
     put_token(edit->name, edit->if_match[0] != '\0' ? present->row.version : 0, buffer_bytes(&edit->written), command);
