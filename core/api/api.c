@@ -14,6 +14,7 @@
 #include "base/logging.h"
 #include "api/output.h"
 #include "api/provider_calls.h"
+#include "api/team_census.h"
 
 enum { PATH_SHOWN_MAX = 160, ROUTES_MAX = 128 };
 
@@ -90,6 +91,7 @@ void api_changes(void *arg, const struct state_changes *changes, struct state_po
         }
         job_order_change(api->job_order, change);
         job_catalog_change(api->job_catalog, change);
+        team_census_change(api->team_census, change);
         if (change->kind == CHANGE_CLOSED)
             count_run(api, change);
         else if (change->kind == CHANGE_DROPPED)
@@ -112,6 +114,7 @@ void api_reloaded(struct api *api, struct state_position applied)
     job_order_forget(api->job_order);
     job_catalog_forget(api->job_catalog);
     load_jobs(api);
+    team_census_reload(api->team_census);
     if (load_tokens(api, &err) != STATUS_OK)
         warn_of_token(&err);
     events_check_callers(api->events);
@@ -403,7 +406,8 @@ static bool make_streams(struct api *api)
     api->job_order = api->followers != NULL ? job_order_new(api) : NULL;
     api->job_catalog = api->job_order != NULL ? job_catalog_new(api) : NULL;
     api->imports = api->job_catalog != NULL ? imports_new(api) : NULL;
-    return api->imports != NULL;
+    api->team_census = api->imports != NULL ? team_census_new(api) : NULL;
+    return api->team_census != NULL;
 }
 
 enum status api_new(const struct api_config *config, struct api **ret, struct error *err)
@@ -506,6 +510,7 @@ void api_close(struct api *api)
     job_order_close(api->job_order);
     job_catalog_close(api->job_catalog);
     imports_close(api->imports);
+    team_census_close(api->team_census);
     checks_close(api);
     provider_calls_close(api);
 }
@@ -524,6 +529,7 @@ void api_free(struct api *api)
     job_order_free(api->job_order);
     job_catalog_free(api->job_catalog);
     imports_free(api->imports);
+    team_census_free(api->team_census);
     buffer_deinit(&api->scratch);
     buffer_deinit(&api->signed_command);
     for (int i = 0; i < AUDIT_TEXTS; i++)

@@ -20,6 +20,7 @@
 #include "cluster/members.h"
 #include "http/router.h"
 #include "plugin/schema.h"
+#include "state/team.h"
 
 enum {
     API_OPERATIONS_MAX = 4096,      /* requests that wait for a commit or a scan; beyond it OVERLOADED */
@@ -368,6 +369,11 @@ void handle_pause_list(void *arg, const struct http_request *request, const stru
 void handle_pause_get(void *arg, const struct http_request *request, const struct route_match *match);
 void handle_pause_create(void *arg, const struct http_request *request, const struct route_match *match);
 void handle_pause_delete(void *arg, const struct http_request *request, const struct route_match *match);
+/* teams.c */
+void handle_team_list(void *arg, const struct http_request *request, const struct route_match *match);
+void handle_team_get(void *arg, const struct http_request *request, const struct route_match *match);
+void handle_team_put(void *arg, const struct http_request *request, const struct route_match *match);
+void handle_team_delete(void *arg, const struct http_request *request, const struct route_match *match);
 /* tokens.c */
 void handle_token_list(void *arg, const struct http_request *request, const struct route_match *match);
 void handle_token_get(void *arg, const struct http_request *request, const struct route_match *match);
@@ -515,6 +521,8 @@ struct api {
     struct all_tags tags;
     struct job_order *job_order;
     struct job_catalog *job_catalog;
+    struct teams teams; /* team_census.c keeps them */
+    struct team_census *team_census;
     struct events *events;
     struct followers *followers;
     struct imports *imports;

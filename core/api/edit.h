@@ -76,6 +76,8 @@ struct edit {
     char ping_key[PING_KEY_MAX + 1];
     struct job_warnings warnings; /* about the job's new document */
     struct id job, execution;
+    struct id reserved; /* a job that counts for max_jobs of its team before it is stored */
+    bool is_reserved;
     struct id executions[COMMAND_NODES_MAX]; /* runs on all nodes; the first is `execution` */
     uint32_t execution_count;
     char name[JOB_NAME_TEXT_SIZE]; /* the job's new name */
@@ -90,6 +92,7 @@ struct edit {
 
 struct edit *edit_new(struct api *api, enum edit_kind kind); /* NULL: out of memory */
 void edit_free(struct edit *edit);                           /* the edit must be in no queue */
+void edit_end_reservation(struct edit *edit);
 /* Reads the request. A PUT with If-None-Match: * becomes an EDIT_CREATE. */
 must_use enum status edit_read(struct edit *edit, const struct http_request *request, const struct route_match *match,
                                struct error *err);

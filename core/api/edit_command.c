@@ -20,6 +20,8 @@
 #include "api/job_rights.h"
 #include "api/job_scope.h"
 #include "api/job_version.h"
+#include "api/team_census.h"
+#include "api/team_rules.h"
 #include "state/level.h"
 #include "base/scalar.h"
 #include "state/members.h"
@@ -238,6 +240,43 @@ static bool check_rights(const struct edit *edit, const struct job_document *job
            refuse(next, stored == NULL);
 }
 
+static bool has_new_schedule(const struct job_spec *before, const struct job_spec *after)
+{
+    bool differs = before->schedule_count != after->schedule_count;
+    for (uint32_t i = 0; i < before->schedule_count && !differs; i++)
+        differs = strcmp(before->schedules[i], after->schedules[i]) != 0;
+    return differs;
+}
+
+/* `present` NULL: a new job. A job that was in its team before a limit came can still be changed in other ways. */
+static bool check_team(struct edit *edit, const struct job_present *present, const struct job_document *job,
+                       struct edit_next *next)
+{
+    const struct team_entrant entrant = {edit->caller, buffer_bytes(&job->text),
+                                         present != NULL ? present->document : NULL};
+    struct error *err = &next->refusal.err;
+    const struct team *team = NULL;
+    bool is_new = false;
+    edit_end_reservation(edit);
+    enum status status = team_check_entry(edit->api, &entrant, &team, &is_new, err);
+    if (status == STATUS_OK && team != NULL && (is_new || has_new_schedule(&present->spec, &job->spec)))
+        status = team_check_interval(edit->api, team, &job->spec, &edit->job, err);
+    if (status == STATUS_OK && is_new)
+        status = team_check_size(edit->api, team, err);
+    if (status == STATUS_BUSY) {
+        next->step = EDIT_WAIT;
+        return false;
+    }
+    if (status != STATUS_OK)
+        return refuse(next, false);
+    if (!is_new || edit->dry_run)
+        return true;
+    edit->is_reserved = true;
+    edit->reserved = edit->job;
+    return team_census_reserve(edit->api->team_census, &edit->job, team) == STATUS_OK ||
+           fail(next, STATUS_NO_MEMORY, "out of memory");
+}
+
 static enum status set_exists(const struct edit *edit, struct error *err)
 {
     return error_set(err, STATUS_VERSION_MISMATCH,
@@ -403,7 +442,8 @@ static void build_create(struct edit *edit, struct edit_next *next)
     edit->job = scheduler_new_id(edit->api->config.scheduler, edit->now_ms); /* H picks its values for it */
     if ((edit->job_text[0] != '\0' && !check_path(edit, next)) || !parse_document(edit, edit->body, NULL, &job, next))
         return;
-    bool agreed = check_rights(edit, &job, NULL, next) && ask_executor(edit, NULL, job.executor, &job.params, next);
+    bool agreed = check_rights(edit, &job, NULL, next) && check_team(edit, NULL, &job, next) &&
+                  ask_executor(edit, NULL, job.executor, &job.params, next);
     if (agreed && edit->dry_run) {
         if (check_name_free(edit, NULL, next))
             preview(edit, NULL, &job, next);
@@ -425,14 +465,9 @@ static bool moves_slots(const struct job_spec *before, const struct job_spec *af
     if (old->start_ms != new->start_ms || old->end_ms != new->end_ms || !texts_equal(old->exclude, new->exclude) ||
         !texts_equal(old->only, new->only))
         return true;
-    if (strcmp(before->timezone, after->timezone) != 0 || before->dst_gap != after->dst_gap ||
-        before->dst_overlap != after->dst_overlap || before->day_match != after->day_match ||
-        before->schedule_count != after->schedule_count)
-        return true;
-    for (uint32_t i = 0; i < before->schedule_count; i++)
-        if (strcmp(before->schedules[i], after->schedules[i]) != 0)
-            return true;
-    return false;
+    return strcmp(before->timezone, after->timezone) != 0 || before->dst_gap != after->dst_gap ||
+           before->dst_overlap != after->dst_overlap || before->day_match != after->day_match ||
+           has_new_schedule(before, after);
 }
 
 static void build_new_version(struct edit *edit, const struct job_present *present, const struct job_document *job,
@@ -483,7 +518,7 @@ static void build_put(struct edit *edit, struct edit_next *next)
             job_patch_warn(registry, &patched, edit->body, input, &edit->warnings);
         else if (field_get(&(struct fields){.object = input}, "enabled") == NULL)
             job_finished_keep(&present, moves_slots(&present.spec, &job.spec), &job, &edit->warnings);
-        bool agreed = check_rights(edit, &job, present.document, next) &&
+        bool agreed = check_rights(edit, &job, present.document, next) && check_team(edit, &present, &job, next) &&
                       ask_executor(edit, &present, job.executor, &job.params, next);
         if (agreed && !edit->dry_run)
             build_new_version(edit, &present, &job, next);

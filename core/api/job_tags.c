@@ -61,6 +61,24 @@ void tags_read(const struct fields *document, struct json_writer *out)
     json_object_end(out);
 }
 
+bool scope_fields_read(const struct fields *document, struct scope *ret, struct json_writer *out)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+    const uint32_t before = document->errors->count;
+    const char *prefix = field_string(document, "name_prefix", "");
+    tags_read(document, out);
+    json_member_string(out, "name_prefix", prefix);
+    if (strlen(prefix) > JOB_NAME_MAX || prefix[strspn(prefix, allowed)] != '\0')
+        field_refuse(document, "name_prefix",
+                     "has 1 to %d letters, digits, \".\", \"_\" and \"-\", as names of jobs do", JOB_NAME_MAX);
+    if (document->errors->count != before)
+        return false;
+    if (scope_read(document->object, ret))
+        return true;
+    field_refuse(document, "tags", "has more than %d bytes", SCOPE_TAGS_MAX);
+    return false;
+}
+
 /* --- placement --- */
 
 static const char how[] =
@@ -82,13 +100,17 @@ static int compare_texts(const void *a, const void *b)
 }
 
 /* Reads the requested tags; reports invalid ones and leaves them out. */
-static bool read_tags(const cJSON *tags, struct field_errors *errors, struct job_placement *ret)
+static bool read_tags(const cJSON *tags, const char *pointer, struct field_errors *errors, struct job_placement *ret)
 {
     const cJSON *tag;
-    struct fields fields = {.object = tags, .prefix = "/placement/tags", .errors = errors};
+    struct fields fields = {.object = tags, .prefix = pointer, .errors = errors};
     int count = cJSON_GetArraySize(tags);
+    if (tags != NULL && !cJSON_IsObject(tags)) {
+        field_errors_add(errors, pointer, "must be an object of strings: {\"disk\": \"ssd\"}");
+        return true;
+    }
     if (count > NODE_TAGS_MAX) {
-        field_errors_add(errors, "/placement/tags", "a job asks for at most %d tags", NODE_TAGS_MAX);
+        field_errors_add(errors, pointer, "a job asks for at most %d tags", NODE_TAGS_MAX);
         return true;
     }
     if (count == 0)
@@ -143,10 +165,7 @@ bool placement_read(const struct fields *document, struct job_placement *ret, st
         const cJSON *tags = field_get(&fields, "tags");
         fields_check_known(&fields, known, none);
         placement.kind = field_bool(&fields, "all", false) ? PLACEMENT_ALL : PLACEMENT_ANY;
-        if (tags != NULL && !cJSON_IsObject(tags))
-            field_refuse(&fields, "tags", "must be an object of strings: {\"disk\": \"ssd\"}");
-        else
-            good = read_tags(tags, document->errors, &placement);
+        good = read_tags(tags, "/placement/tags", document->errors, &placement);
     } else if (value != NULL) {
         field_refuse(document, "placement", "%s", how);
     }
@@ -155,4 +174,14 @@ bool placement_read(const struct fields *document, struct job_placement *ret, st
     write_placement(&placement, out);
     *ret = placement;
     return true;
+}
+
+void node_tags_read(const struct fields *document, struct json_writer *out)
+{
+    struct job_placement placement = {.count = 0};
+    if (!read_tags(field_get(document, "node_tags"), "/node_tags", document->errors, &placement))
+        field_errors_add(document->errors, "", "out of memory");
+    json_key(out, "node_tags");
+    tags_write(out, placement.texts, placement.count);
+    free(placement.texts);
 }

@@ -6,6 +6,9 @@
 
 /* Each reads the member, reports its errors, and writes it with its defaults. */
 void tags_read(const struct fields *document, struct json_writer *out);
+void node_tags_read(const struct fields *document, struct json_writer *out); /* "node_tags" of a team */
+/* "tags" and "name_prefix". False: errors were reported. */
+bool scope_fields_read(const struct fields *document, struct scope *ret, struct json_writer *out);
 
 struct job_placement {
     enum placement kind;

@@ -9,6 +9,7 @@
 #include "api/notifier_document.h"
 #include "api/notifier_health.h"
 #include "api/resource.h"
+#include "api/team_rules.h"
 #include "api/resource_users.h"
 
 enum { PREFIX_SIZE = sizeof NOTIFIER_PREFIX - 1 };
@@ -105,6 +106,11 @@ static void put_notifier(struct resource_edit *edit, const struct resource *pres
     const struct api_config *config = &edit->api->config;
     enum status status =
         job_rights_check(edit->caller, document->job.executor, buffer_bytes(&document->text), stored, &next->err);
+    const struct team_entrant entrant = {edit->caller, buffer_bytes(&document->text), stored};
+    const struct team *team;
+    bool is_new;
+    if (status == STATUS_OK)
+        status = team_check_entry(edit->api, &entrant, &team, &is_new, &next->err);
     if (status != STATUS_OK) {
         refuse(next, status, false);
         return;

@@ -90,6 +90,11 @@ const struct route api_routes[] = {
     {METHOD_PUT, "/api/v1/variables/:variable", handle_variable_put, ROLE_EDITOR | ROUTE_CLUSTER},
     {METHOD_DELETE, "/api/v1/variables/:variable", handle_variable_delete, ROLE_EDITOR | ROUTE_CLUSTER},
 
+    {METHOD_GET, "/api/v1/teams", handle_team_list, ROLE_VIEWER},
+    {METHOD_GET, "/api/v1/teams/:team", handle_team_get, ROLE_VIEWER},
+    {METHOD_PUT, "/api/v1/teams/:team", handle_team_put, ROLE_ADMINISTRATOR},
+    {METHOD_DELETE, "/api/v1/teams/:team", handle_team_delete, ROLE_ADMINISTRATOR},
+
     {METHOD_GET, "/api/v1/tokens", handle_token_list, ROLE_ADMINISTRATOR},
     {METHOD_POST, "/api/v1/tokens", handle_token_create, ROLE_ADMINISTRATOR},
     {METHOD_GET, "/api/v1/tokens/:token", handle_token_get, ROLE_ADMINISTRATOR},

@@ -64,30 +64,6 @@ static enum role read_role(const struct fields *fields)
     return role;
 }
 
-/* Writes the members of the scope. */
-static void read_scope(const struct fields *fields, enum role role, struct json_writer *w)
-{
-    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-    const char *prefix = field_string(fields, "name_prefix", "");
-    const uint32_t before = fields->errors->count;
-    struct scope scope = {.tags_size = 0};
-    const cJSON *tag;
-    tags_read(fields, w);
-    json_member_string(w, "name_prefix", prefix);
-    if (strlen(prefix) > JOB_NAME_MAX || prefix[strspn(prefix, allowed)] != '\0')
-        field_refuse(fields, "name_prefix", "has 1 to %d letters, digits, \".\", \"_\" and \"-\", as names of jobs do",
-                     JOB_NAME_MAX);
-    if (fields->errors->count != before)
-        return;
-    cJSON_ArrayForEach(tag, field_get(fields, "tags"))
-        if (!scope_add_tag(&scope, tag->string, tag->valuestring)) {
-            field_refuse(fields, "tags", "has more than %d bytes", SCOPE_TAGS_MAX);
-            return;
-        }
-    if (role == ROLE_ADMINISTRATOR && (prefix[0] != '\0' || scope.tags_size > 0))
-        field_refuse(fields, "role", "an administrator has no scope; leave out tags and name_prefix");
-}
-
 /* False: `errors` has the reasons. */
 static bool write_document(struct resource_edit *edit, struct field_errors *errors)
 {
@@ -96,6 +72,7 @@ static bool write_document(struct resource_edit *edit, struct field_errors *erro
     const struct fields fields = {.object = edit->body, .prefix = "", .errors = errors};
     uint8_t digest[TOKEN_DIGEST_SIZE];
     char text[TOKEN_DIGEST_TEXT_SIZE];
+    struct scope scope;
     struct error err;
     fields_check_known(&fields, known, nothing);
     const char *name = read_name(&fields);
@@ -105,7 +82,8 @@ static bool write_document(struct resource_edit *edit, struct field_errors *erro
     json_object_begin(&w);
     json_member_string(&w, "name", name);
     json_member_string(&w, "role", role_name(role));
-    read_scope(&fields, role, &w);
+    if (scope_fields_read(&fields, &scope, &w) && role == ROLE_ADMINISTRATOR && !scope_is_all(&scope))
+        field_refuse(&fields, "role", "an administrator has no scope; leave out tags and name_prefix");
     if (errors->count > 0)
         return false;
     token_generate(edit->secret);

@@ -95,7 +95,8 @@ enum {
     LOCKS_MAX = 1000,    /* with a capacity of their own */
     LOCK_CAPACITY_MAX = 1000,
     NOTIFIERS_MAX = 100,
-    TEAMS_MAX = 256, /* the team of a job is found by comparing it with each */
+    TEAM_DUE_TIMES_CHECKED = 200, /* of a schedule, for min_interval */
+    TEAMS_MAX = 256,              /* the team of a job is found by comparing it with each */
     PAUSES_MAX = 1000,
     PAUSE_JOBS_MAX = 1000, /* names in one pause */
     PAUSE_REASON_MAX = 1024,

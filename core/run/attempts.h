@@ -39,7 +39,8 @@ struct attempt {
     int64_t scheduled_ms;
     uint64_t fencing_number; /* 0: it holds no lock */
     char job_name[JOB_NAME_TEXT_SIZE];
-    char *overrides; /* JSON text; NULL: none */
+    char team[JOB_NAME_TEXT_SIZE]; /* "": none */
+    char *overrides;               /* JSON text; NULL: none */
     size_t overrides_size;
     char *context; /* of a notification, JSON text; NULL: none */
     size_t context_size;

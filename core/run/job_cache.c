@@ -94,12 +94,19 @@ static uint32_t read_max_attempts(const cJSON *document, const struct job_spec *
 }
 
 /* The rest of the document takes several times as much memory. */
-static void keep_config(struct job *job)
+static void keep_needed(struct job *job)
 {
-    cJSON *config = cJSON_DetachItemFromObjectCaseSensitive(job->document, "config");
-    cJSON_Delete(job->document);
-    job->document = config;
-    job->config = config;
+    for (cJSON *member = job->document->child, *next; member != NULL; member = next) {
+        next = member->next;
+        if (strcmp(member->string, "config") == 0)
+            job->config = member;
+        else if (strcmp(member->string, "tags") == 0 && member->child != NULL)
+            job->tags = member;
+        else if (strcmp(member->string, "name") == 0 && cJSON_IsString(member))
+            job->name = member->valuestring;
+        else
+            cJSON_Delete(cJSON_DetachItemViaPointer(job->document, member));
+    }
 }
 
 static enum status read_document(struct job *job, struct bytes text, const struct job_spec *spec, struct error *err)
@@ -115,7 +122,8 @@ static enum status read_document(struct job *job, struct bytes text, const struc
     job->max_attempts = read_max_attempts(job->document, spec);
     job->outlives_lease = read_outlives_lease(job->document);
     job->text_bytes = sizeof *job + text.size;
-    keep_config(job);
+    job->name = "";
+    keep_needed(job);
     buffer_init(&job->variables, JOB_DOCUMENT_MAX);
     return variables_find(text, &job->variables, err);
 }

@@ -15,6 +15,8 @@ struct job {
     } key;
     cJSON *document;         /* has `config`, and perhaps more */
     const cJSON *config;     /* NULL: none */
+    const cJSON *tags;       /* NULL: none */
+    const char *name;        /* of this version; NULL in a trial */
     struct buffer variables; /* names, see variables_find */
     char executor[EXECUTOR_TEXT_SIZE];
     int64_t timeout_ms; /* 0: none */

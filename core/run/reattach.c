@@ -91,6 +91,8 @@ static bool ask(struct asking *asking, struct instance *instance, const struct o
     if (status == STATUS_OK)
         status = variables_take(state, buffer_bytes(&attempt->job->variables),
                                 (struct bytes){attempt->overrides, attempt->overrides_size}, &attempt->variables, &err);
+    if (status == STATUS_OK)
+        status = attempt_find_team(runner, attempt, &err);
     if (status == STATUS_OK && attempt->found.failed == STATUS_OK) {
         attempt->timeout_ms = attempt->job->timeout_ms;
         attempt->outlives_lease = attempt->job->outlives_lease;

@@ -81,12 +81,14 @@ must_use enum status runner_output_marks(struct runner *runner, const struct id 
                                          struct buffer *out, struct error *err);
 
 struct run_report;
+struct team;
 /* A config that this node runs once, without a job. The cluster does not know the run. */
 struct trial {
     struct id id; /* the executor gets it as that of the execution and of the job */
     const char *name;
     struct bytes document; /* of a job: its executor and config count */
     int64_t timeout_ms;
+    const struct team *team; /* of the caller; NULL: none */
     /* Called once, on the loop, not during runner_try. The report is borrowed; kind REPORT_RELEASED: it did not start.
      */
     void (*ended)(void *arg, const struct run_report *report);

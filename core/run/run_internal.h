@@ -9,6 +9,7 @@
 #include "run/reattach.h"
 #include "run/run.h"
 #include "run/strikes.h"
+#include "state/team.h"
 
 enum {
     WRITE_OFF_MS = 5000, /* time after the grace period in which an executor must end a cancelled run */
@@ -95,6 +96,8 @@ struct runner {
     struct attempts attempts;
     struct capture_budget budget;
     struct job_cache jobs;
+    struct teams teams;
+    bool has_teams; /* false: the next attempt loads them */
     struct heap deadlines;
     struct reports reports;
     struct start_reports start_reports;
@@ -217,5 +220,12 @@ void runner_close_handles(struct runner *runner, void (*closed)(void *arg), void
 /* output_retention.c */
 void output_retention_begin(struct runner *runner);
 void output_retention_end(struct runner *runner); /* the writer has stopped, or has ended its pass */
+
+/* --- team.c --- */
+
+void runner_teams_change(struct runner *runner, struct bytes change); /* the row of a CHANGE_RESOURCE */
+/* Both need the attempt's job and dispatcher. After an error the attempt must not start. `team` NULL: none. */
+must_use enum status attempt_join_team(struct attempt *attempt, const struct team *team, struct error *err);
+must_use enum status attempt_find_team(struct runner *runner, struct attempt *attempt, struct error *err);
 
 #endif

@@ -290,6 +290,7 @@ void runner_free(struct runner *runner)
     drop_jobs(runner);
     attempts_deinit(&runner->attempts);
     job_cache_deinit(&runner->jobs);
+    teams_deinit(&runner->teams);
     reports_deinit(&runner->reports);
     free(runner->replay.window);
     strikes_deinit(&runner->strikes);

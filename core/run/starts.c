@@ -41,6 +41,10 @@ static void start(struct runner *runner, struct attempt *attempt, uint64_t seria
         return;
     }
     attempt->dispatcher = instance->dispatcher;
+    if (attempt_find_team(runner, attempt, &err) != STATUS_OK) {
+        cannot_start(runner, attempt, err.message);
+        return;
+    }
     attempt->timeout_ms = attempt->job->timeout_ms;
     attempt->outlives_lease = attempt->job->outlives_lease;
     if (!instance_takes_runs(instance)) {
@@ -146,6 +150,7 @@ void starts_reload(void *arg)
     struct state_view view;
     struct node_row node;
     struct error err;
+    runner->has_teams = false;
     if (runner->stage >= RUNNER_FLUSHING)
         return;
     if (state_view_begin(cluster_state(runner->cluster), &view, &err) != STATUS_OK) {
@@ -186,5 +191,7 @@ void starts_apply(struct runner *runner, const struct state_changes *changes)
             node_changed(runner, change->row);
         else if (change->kind == CHANGE_PLUGIN)
             strikes_apply(runner, change->row);
+        else if (change->kind == CHANGE_RESOURCE)
+            runner_teams_change(runner, change->row);
     }
 }

@@ -78,8 +78,12 @@ enum status runner_try(struct runner *runner, const struct trial *trial, struct 
     attempt->variables = variables;
     attempt->timeout_ms = job->timeout_ms;
     attempt->dispatcher = instance->dispatcher;
-    attempt->in_dispatcher = true;
     runner->active++;
+    if (attempt_join_team(attempt, trial->team, err) != STATUS_OK) {
+        attempt_never_ran(runner, attempt, RUN_FAILED, REASON_NONE, err->message);
+        return STATUS_OK;
+    }
+    attempt->in_dispatcher = true;
     if (!dispatcher_start(instance->dispatcher, attempt))
         attempt_release(runner, attempt, REASON_CAPACITY);
     else

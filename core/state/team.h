@@ -6,7 +6,7 @@
 #include "base/scope.h"
 #include "state/state.h"
 
-enum { TEAM_USER_SIZE = 256 };
+enum { TEAM_USER_SIZE = 64 };
 
 struct team {
     char name[JOB_NAME_TEXT_SIZE];
