@@ -102,6 +102,7 @@ void api_changes(void *arg, const struct state_changes *changes, struct state_po
     }
     if (has_resources)
         events_check_callers(api->events);
+    sessions_end_refused(api);
     events_changes(api->events, changes);
     operations_retry(api);
 }
@@ -223,6 +224,13 @@ static bool look_again(struct api *api, const struct http_request *request)
     return is_read && !api->is_confirmed && api_confirm_caller(api, request, handle_again);
 }
 
+/* Another node may have revoked the token a moment ago. True: an answer follows. */
+static bool confirm_token(struct api *api, const struct http_request *request, const struct route *route)
+{
+    return (route->flags & ROUTE_DIRECT) != 0 && (api->caller.is_issued || api->caller.is_session) &&
+           !api->is_confirmed && api_confirm_caller(api, request, handle_again);
+}
+
 static bool is_old_chronosctl(const struct http_request *request)
 {
     const struct bytes agent = http_header_get(request, "User-Agent");
@@ -330,7 +338,7 @@ void api_handle(void *arg, const struct http_request *request)
         match.route->handle(api, request, &match);
         return;
     }
-    if (!authorize(api, request, match.route))
+    if (!authorize(api, request, match.route) || confirm_token(api, request, match.route))
         return;
     const bool is_proven = api->caller.name[0] != '\0' || (match.route->flags & ROUTE_SIGN_IN) != 0;
     if (method_is_write(request->method)) {
@@ -421,6 +429,7 @@ enum status api_new(const struct api_config *config, struct api **ret, struct er
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
     api->config = *config;
     session_table_init(&api->sessions);
+    api->people_since_ms = cluster_wall_ms(config->cluster);
     api->passwords.tail = &api->passwords.waiting;
     api->run_times.bounds_us = run_bounds_us;
     api->operations = calloc(API_OPERATIONS_MAX, sizeof *api->operations);
@@ -481,6 +490,9 @@ void api_set_tokens(struct api *api, struct tokens *tokens)
 void api_set_people(struct api *api, const struct config *config)
 {
     api->people = config;
+    api->people_since_ms = cluster_wall_ms(api->config.cluster);
+    session_table_reopen(&api->sessions);
+    sessions_end_refused(api);
     events_check_callers(api->events);
 }
 

@@ -249,6 +249,7 @@ enum route_flags {
     ROUTE_SECRET_PATH = 16,
     ROUTE_CLUSTER = 32,  /* concerns all jobs: only for a role without a scope */
     ROUTE_OF_NODE = 128, /* concerns this node, so it also answers before the node has joined a cluster */
+    ROUTE_DIRECT = 256,  /* acts without a command in the log, where apply would check the token */
     ROUTE_SIGN_IN = 64   /* needs no token, but other methods of the same path do; its path has no parameters */
 };
 /* Finds the routes that need no token. Call it once, when api->routes is complete. */
@@ -385,6 +386,11 @@ void token_note_use(struct api *api);
 void handle_session_create(void *arg, const struct http_request *request, const struct route_match *match);
 void handle_session_get(void *arg, const struct http_request *request, const struct route_match *match);
 void handle_session_delete(void *arg, const struct http_request *request, const struct route_match *match);
+/* Ends the sessions that the configuration has stopped to accept. Call it after changes of either. */
+void sessions_end_refused(struct api *api);
+/* session_list.c */
+void handle_session_list(void *arg, const struct http_request *request, const struct route_match *match);
+void handle_session_end(void *arg, const struct http_request *request, const struct route_match *match);
 /* session_oidc.c */
 void handle_session_oidc(void *arg, const struct http_request *request, const struct route_match *match);
 void handle_session_oidc_callback(void *arg, const struct http_request *request, const struct route_match *match);
@@ -471,6 +477,7 @@ struct api {
     struct token_table issued; /* tokens of the replicated state */
     struct session_table sessions;
     const struct config *people;      /* for people.c; NULL: the configuration of the start */
+    int64_t people_since_ms;          /* when that configuration was read */
     struct provider_calls *providers; /* NULL: none was made yet */
     struct {
         struct password *waiting, **tail;

@@ -29,6 +29,8 @@ parameters:
     notifier: text - name of a notifier
     variable: text - name of a variable
     token: text - name of a token
+    team: text - name of a team
+    session: text - id of a session
     key: text - the secret part of a job's ping_url
     result: text - start, fail, log or an exit code
   query:
@@ -630,6 +632,40 @@ routes:
     "303":
     sends: Location
     refuses: 404 422
+  GET /api/v1/sessions:
+    id: listSessions
+    summary: List the sessions of everybody
+    takes: limit cursor
+    "200": StoredSessionPage
+  DELETE /api/v1/sessions/{session}:
+    id: endSession
+    summary: End a session of anybody
+    takes: If-Match
+    "204":
+  GET /api/v1/teams:
+    id: listTeams
+    summary: List the teams
+    takes: limit cursor
+    "200": TeamPage
+  GET /api/v1/teams/{team}:
+    id: getTeam
+    summary: Read a team
+    takes: If-None-Match
+    "200": Team
+    sends: ETag
+  PUT /api/v1/teams/{team}:
+    id: putTeam
+    summary: Create or replace a team
+    takes: dry_run If-Match If-None-Match
+    body: NewTeam
+    "200": Team
+    "201": Team
+    sends: ETag Location
+  DELETE /api/v1/teams/{team}:
+    id: deleteTeam
+    summary: Delete a team; its jobs stay, without its limits, user and nodes
+    takes: If-Match
+    "204":
   GET /api/v1/tokens:
     id: listTokens
     summary: List the tokens that were made over the API
@@ -1149,6 +1185,49 @@ types:
     expires_at: time or null
     sign_in: list of token|password|oidc - ways to sign in
     token?: text - the secret, only in the answer to the sign-in
+  StoredSession:
+    id: text
+    name: text - of the person
+    kind: password|oidc|code - a code becomes a session within a minute
+    account?: map of any - what the identity provider said
+    state: valid|expired
+    expires_at: time
+    last_used_at: time - up to 5 minutes before the true one
+    version: integer
+    created_at: time
+    updated_at: time
+    updated_by: text or null
+  StoredSessionPage:
+    sessions: list of StoredSession
+    next_cursor: text or null
+  NewTeam:
+    description?: text 0..JOB_DESCRIPTION_MAX
+    tags?: map of text - of its jobs; without tags and name_prefix, the tag team with its name
+    name_prefix?: text 0..JOB_NAME_MAX - of its jobs
+    max_jobs?: integer 1..JOBS_MAX or null
+    max_running?: integer 1..JOBS_MAX or null - runs at once in the whole cluster
+    max_pauses?: integer 1..PAUSES_MAX or null - that have not ended
+    min_interval?: duration or null - between the due times of a job
+    user?: text 1..63 or null - system user of its commands
+    node_tags?: map of text - its runs go only to nodes with these tags
+  Team:
+    name: text
+    description: text
+    tags: map of text
+    name_prefix: text
+    max_jobs: integer or null
+    max_running: integer or null
+    max_pauses: integer or null
+    min_interval: duration or null
+    user: text or null
+    node_tags: map of text
+    version?: integer
+    created_at?: time
+    updated_at?: time
+    updated_by?: text or null
+  TeamPage:
+    teams: list of Team
+    next_cursor: text or null
   NewToken:
     name: text 1..TOKEN_NAME_MAX - who uses the token
     role: Role

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/idempotency.h"
+#include "state/level.h"
 
 enum { RETRY_MS = 1000 };
 
@@ -54,7 +55,10 @@ void operation_outcome(void *arg, uint64_t token, const struct outcome *outcome)
     struct operation *operation = &api->operations[(uint32_t)token];
     if (!operation->used || operation->generation != (uint32_t)(token >> 32))
         return;
-    operation->step(operation, outcome);
+    const struct outcome revoked = {.status = STATUS_UNAUTHENTICATED,
+                                    .message = "the token was revoked, or its session has ended; nothing was changed"};
+    const bool is_revoked = outcome->status == STATUS_OK && outcome->result.status == STATUS_UNAUTHENTICATED;
+    operation->step(operation, is_revoked ? &revoked : outcome);
 }
 
 uint64_t operation_token(const struct operation *operation)
@@ -99,6 +103,15 @@ static void scratch_clear(struct buffer *scratch, size_t limit)
     scratch->limit = limit;
 }
 
+static void set_credential(struct command_origin *origin, const struct caller *caller)
+{
+    static_assert(sizeof caller->digest == sizeof origin->credential.digest, "both are a SHA-256");
+    origin->credential.kind = caller->is_issued    ? CREDENTIAL_TOKEN
+                              : caller->is_session ? CREDENTIAL_SESSION
+                                                   : CREDENTIAL_NONE;
+    memcpy(origin->credential.digest, caller->digest, sizeof caller->digest);
+}
+
 /* The command names its client if all nodes can read that field. */
 enum status operation_propose(struct operation *operation, enum proposal_class class, struct bytes command,
                               struct error *err)
@@ -108,6 +121,8 @@ enum status operation_propose(struct operation *operation, enum proposal_class c
     if (cluster_feature_level(cluster) < COMMAND_FORMAT_TAGGED)
         return cluster_propose(cluster, class, command,
                                (struct waiter){operation_outcome, operation->api, operation_token(operation)}, err);
+    if (cluster_feature_level(cluster) >= LEVEL_ROUNDS)
+        set_credential(&operation->origin, &operation->caller);
     scratch_clear(signed_command, ENTRY_SIZE_MAX);
     buffer_append(signed_command, command.data, command.size);
     if (command_format_of(command) == COMMAND_FORMAT)
@@ -115,6 +130,7 @@ enum status operation_propose(struct operation *operation, enum proposal_class c
     else
         command_sign(signed_command, &operation->origin);
     operation->origin.audit = (struct audit_entry){.action = {NULL, 0}}; /* of this command alone */
+    operation->origin.credential.kind = CREDENTIAL_NONE;
     enum status status = signed_command->failed;
     if (status != STATUS_OK)
         (void)error_set(err, status, "the change does not fit one entry of the log (%d bytes)", ENTRY_SIZE_MAX);

@@ -41,19 +41,15 @@ enum role people_role(const struct api *api, const cJSON *groups)
     return role;
 }
 
-bool people_is_over(const struct api *api, const struct session *session)
-{
-    int64_t now_ms = cluster_wall_ms(api->config.cluster);
-    return session->end_ms <= now_ms || now_ms - session->used_ms >= SESSION_UNUSED_MS + SESSION_NOTE_MS;
-}
-
 bool people_caller(const struct api *api, const struct session *session, struct caller *ret)
 {
     char mark[SESSION_MARK_SIZE];
-    if (session->kind == SESSION_CODE || people_is_over(api, session))
+    if (session->kind == SESSION_CODE || session->is_refused ||
+        session_is_over(session, cluster_wall_ms(api->config.cluster)))
         return false;
     struct caller caller = {.is_session = true};
     memcpy(caller.name, session->name, sizeof caller.name);
+    memcpy(caller.digest, session->digest, sizeof caller.digest);
     if (session->kind == SESSION_PASSWORD) {
         const struct user *user = people_find(api, session->name);
         if (user == NULL)

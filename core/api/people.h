@@ -11,7 +11,6 @@ const struct user *people_find(const struct api *api, const char *name); /* NULL
 void people_mark(const struct user *user, char out[SESSION_MARK_SIZE]);
 /* The highest role of these groups (an array of texts). ROLE_NONE: none has one. */
 enum role people_role(const struct api *api, const cJSON *groups);
-bool people_is_over(const struct api *api, const struct session *session); /* by its times */
 /* False: the session has ended, or its person may not sign in any more. */
 bool people_caller(const struct api *api, const struct session *session, struct caller *ret);
 /* Writes the member "sign_in", such as ["token", "password"]; [] where everybody may do everything. */

@@ -79,16 +79,20 @@ static void on_proposed(void *arg, uint64_t token, const struct outcome *outcome
     (void)outcome; /* if it was refused, the next use, sign-in or minute proposes it again */
 }
 
-void session_propose(struct api *api, const struct session *session, struct bytes document)
+bool session_propose(struct api *api, const struct session *session, struct bytes document)
 {
     struct buffer command;
     struct error err;
     buffer_init(&command, ENTRY_SIZE_MAX);
     session_put(session, session->version, document, &command);
-    if (command.failed == STATUS_OK && cluster_propose(api->config.cluster, PROPOSE_CLIENT, buffer_bytes(&command),
-                                                       (struct waiter){on_proposed, api, 0}, &err) != STATUS_OK)
+    enum status status = command.failed != STATUS_OK
+                             ? error_set(&err, command.failed, "out of memory")
+                             : cluster_propose(api->config.cluster, PROPOSE_CLIENT, buffer_bytes(&command),
+                                               (struct waiter){on_proposed, api, 0}, &err);
+    if (status != STATUS_OK)
         LOG_DEBUG("the row of a session is not written now", LOG_ERROR_FIELD(&err));
     buffer_deinit(&command);
+    return status == STATUS_OK;
 }
 
 void session_audit(struct operation *operation, const char *action, const struct session *session)

@@ -17,8 +17,9 @@ void sign_in_free(void *sign_in);
 void caller_write(const struct api *api, const struct caller *caller, int64_t end_ms, struct json_writer *w);
 /* Proposes the session of operation->data, a struct sign_in; then answers 201 and ends the operation. */
 void session_begin(struct operation *operation);
-/* Stores a changed or new session, or deletes it with an empty document, without anybody waiting. */
-void session_propose(struct api *api, const struct session *session, struct bytes document);
+/* Stores a changed or new session, or deletes it with an empty document, without anybody waiting. False: the
+ * cluster takes no proposal now. */
+bool session_propose(struct api *api, const struct session *session, struct bytes document);
 /* What the audit log gets with the next command of the operation, whose principal becomes the name of the session. */
 void session_audit(struct operation *operation, const char *action, const struct session *session);
 

@@ -100,50 +100,71 @@ static bool read_document(cJSON *document, struct session *ret)
            copy_text(text_of(document, "mark"), ret->mark, sizeof ret->mark);
 }
 
-static enum status add_session(struct session_table *table, const char *name, struct bytes row, uint64_t noted_ms,
+enum status session_read(struct bytes text, struct session *ret, struct error *err)
+{
+    cJSON *document = NULL;
+    if (json_parse(text.data, text.size, &document, err) != STATUS_OK)
+        return error_wrap(err, "a stored session");
+    const bool is_read = read_document(document, ret);
+    cJSON_Delete(document);
+    if (is_read)
+        return STATUS_OK;
+    cJSON_Delete(ret->account);
+    ret->account = NULL;
+    return error_set(err, STATUS_CORRUPT, "a stored session is damaged");
+}
+
+bool session_is_over(const struct session *session, int64_t now_ms)
+{
+    return session->end_ms <= now_ms || now_ms - session->used_ms >= SESSION_UNUSED_MS + SESSION_NOTE_MS;
+}
+
+/* `own` has the digest, and what only this node knows. */
+static enum status add_session(struct session_table *table, const struct session *own, struct bytes row,
                                struct error *err)
 {
     struct resource_row resource;
-    cJSON *document = NULL;
-    enum status status = resource_row_decode(row, &resource, err);
-    if (status == STATUS_OK)
-        status = json_parse(resource.document.data, resource.document.size, &document, err);
-    if (status != STATUS_OK)
+    if (resource_row_decode(row, &resource, err) != STATUS_OK)
         return error_wrap(err, "a stored session");
-    struct session *session = calloc(1, sizeof *session);
+    struct session *session = malloc(sizeof *session);
     if (session == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    *session = *own;
+    session->version = resource.version;
+    enum status status = session_read(resource.document, session, err);
+    if (status == STATUS_OK &&
+        map_put(&table->by_digest, session->digest, sizeof session->digest, session, NULL) != STATUS_OK)
         status = error_set(err, STATUS_NO_MEMORY, "out of memory");
-    else if (!token_digest_parse((struct bytes){name, strlen(name)}, session->digest) ||
-             !read_document(document, session))
-        status = error_set(err, STATUS_CORRUPT, "a stored session is damaged");
-    cJSON_Delete(document);
-    if (status == STATUS_OK) {
-        session->version = resource.version;
-        session->noted_ms = noted_ms;
-        status = map_put(&table->by_digest, session->digest, sizeof session->digest, session, NULL);
-        if (status != STATUS_OK)
-            (void)error_set(err, status, "out of memory"); /* returned below */
-    }
     if (status != STATUS_OK)
         session_free(session);
+    table->has_work = true;
     return status;
 }
 
-/* Remembers when this node last wrote the use of the same session. */
 static enum status set_session(void *arg, struct bytes key, struct bytes row, struct error *err)
 {
     struct session_table *table = arg;
     char name[JOB_NAME_MAX + 1];
-    uint8_t digest[TOKEN_DIGEST_SIZE];
+    struct session own = {.account = NULL};
     enum resource_kind kind;
     if (!resource_key_read(key, &kind, name) || kind != RESOURCE_SESSION)
         return STATUS_OK;
-    if (!token_digest_parse((struct bytes){name, strlen(name)}, digest))
+    if (!token_digest_parse((struct bytes){name, strlen(name)}, own.digest))
         return error_set(err, STATUS_CORRUPT, "a stored session is damaged");
-    struct session *before = map_remove(&table->by_digest, digest, sizeof digest);
-    uint64_t noted_ms = before != NULL ? before->noted_ms : 0;
+    struct session *before = map_remove(&table->by_digest, own.digest, sizeof own.digest);
+    own.noted_ms = before != NULL ? before->noted_ms : 0;
+    own.is_refused = before != NULL && before->is_refused;
     session_free(before); /* first, so that a session that was ended is gone whatever fails */
-    return row.size > 0 ? add_session(table, name, row, noted_ms, err) : STATUS_OK;
+    return row.size > 0 ? add_session(table, &own, row, err) : STATUS_OK;
+}
+
+void session_table_reopen(struct session_table *table)
+{
+    struct session *session;
+    uint32_t cursor = 0;
+    while ((session = map_next(&table->by_digest, &cursor)) != NULL)
+        session->is_judged = false;
+    table->has_work = true;
 }
 
 enum status session_table_change(struct session_table *table, struct bytes change, struct error *err)

@@ -32,22 +32,29 @@ struct session {
     cJSON *account;               /* others: {"subject": "...", "groups": [...]}; NULL: none */
     int64_t version, created_ms, end_ms;
     int64_t used_ms;   /* last use that the state knows */
-    uint64_t noted_ms; /* monotonic: when this node last proposed to write the use; 0: never */
+    uint64_t noted_ms; /* monotonic: when this node last proposed to write the use, or the end; 0: never */
+    bool is_judged;    /* this node has compared it with its configuration */
+    bool is_refused;   /* and has found no role for it: it is invalid for good, and its row is to be deleted */
 };
+bool session_is_over(const struct session *session, int64_t now_ms);
 
 struct session_table {
     struct map by_digest;
+    bool has_work; /* a session is not judged, or is refused */
 };
 void session_table_init(struct session_table *table);
 void session_table_deinit(struct session_table *table);
 /* As the functions of token_table.h. */
 must_use enum status session_table_load(struct session_table *table, struct state_view *view, struct error *err);
 must_use enum status session_table_change(struct session_table *table, struct bytes change, struct error *err);
+void session_table_reopen(struct session_table *table); /* no session is judged any more */
 /* NULL: there is none. The caller compares the end. */
 struct session *session_table_find(const struct session_table *table, const uint8_t digest[TOKEN_DIGEST_SIZE]);
 /* The session of this person that was unused longest; NULL: he has fewer than SESSIONS_OF_ONE_MAX. */
 const struct session *session_table_excess(const struct session_table *table, const char *name);
 
+/* Reads a row's document; free `account`. */
+must_use enum status session_read(struct bytes text, struct session *ret, struct error *err);
 /* Appends the row's document. */
 void session_write(const struct session *session, struct buffer *out);
 /* The command that stores it, or deletes it if `document` is empty. `expected_version` as in struct resource_put. */

@@ -12,6 +12,7 @@
 
 enum {
     NOTE_AGAIN_MS = 60000, /* if the use could not be written */
+    END_AGAIN_MS = 1000,   /* if the end of a refused session could not be written */
     FORGET_EVERY_MS = 60000,
     FORGOTTEN_AT_ONCE = 100,
 };
@@ -249,11 +250,12 @@ void handle_session_get(void *arg, const struct http_request *request, const str
     answer_json(api, request->token, 200, &body, "Cache-Control: no-store\r\n");
 }
 
-/* NOT_FOUND, VERSION_MISMATCH: another request has ended it, or noted its use; the next attempt sees which. */
+/* Another request may have ended it first. */
 static void on_ended(struct operation *operation, const struct outcome *outcome)
 {
     struct error err;
-    bool is_gone = outcome->status == STATUS_OK && outcome->result.status == STATUS_NOT_FOUND;
+    bool is_gone = outcome->status == STATUS_UNAUTHENTICATED ||
+                   (outcome->status == STATUS_OK && outcome->result.status == STATUS_NOT_FOUND);
     if (!is_gone && operation_check(outcome, "the session could not be ended", &err) != STATUS_OK) {
         operation_refuse(operation, &err);
         return;
@@ -323,8 +325,40 @@ void api_forget_sessions(struct api *api)
         return;
     api->sessions_forgotten_ms = clock_ms;
     while (count < FORGOTTEN_AT_ONCE && (session = map_next(&api->sessions.by_digest, &cursor)) != NULL)
-        if (people_is_over(api, session)) {
+        if (session_is_over(session, cluster_wall_ms(api->config.cluster))) {
             session_propose(api, session, (struct bytes){NULL, 0});
             count++;
         }
+}
+
+/* A session that is newer than this node's configuration may belong to a person whom only other nodes know yet. */
+static void judge(struct api *api, struct session *session)
+{
+    struct caller caller;
+    session->is_judged = true;
+    if (session->is_refused || session->kind == SESSION_CODE || session->created_ms >= api->people_since_ms ||
+        people_caller(api, session, &caller))
+        return;
+    session->is_refused = true;
+    session->noted_ms = 0;
+}
+
+void sessions_end_refused(struct api *api)
+{
+    struct session *session;
+    uint32_t cursor = 0, count = 0;
+    if (!api->sessions.has_work)
+        return;
+    const uint64_t clock_ms = api_monotonic_ns(api) / NS_PER_MS;
+    api->sessions.has_work = false;
+    while ((session = map_next(&api->sessions.by_digest, &cursor)) != NULL) {
+        if (!session->is_judged)
+            judge(api, session);
+        api->sessions.has_work |= session->is_refused;
+        if (!session->is_refused || count == FORGOTTEN_AT_ONCE ||
+            (session->noted_ms != 0 && clock_ms - session->noted_ms < END_AGAIN_MS))
+            continue;
+        session->noted_ms = session_propose(api, session, (struct bytes){NULL, 0}) ? clock_ms : 0;
+        count++;
+    }
 }

@@ -80,6 +80,7 @@ static enum status add_token(struct token_table *table, const char *name, struct
     }
     memcpy(token->caller.name, name, strlen(name));
     token->caller.is_issued = true;
+    memcpy(token->caller.digest, token->digest, sizeof token->digest);
     token->version = resource.version;
     status = map_put(&table->by_name, token->caller.name, strlen(name), token, NULL);
     if (status != STATUS_OK) {

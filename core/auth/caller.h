@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "auth/token.h"
 #include "base/limits.h"
 #include "base/scope.h"
 
@@ -16,9 +17,10 @@ bool role_parse(const char *text, enum role *ret); /* false: no role has this na
 struct caller {
     char name[TOKEN_NAME_MAX + 1]; /* of the token or person; "": he sent none, or none is needed */
     enum role role;
-    bool is_wrong;   /* he sent a token that this node does not know, and is nobody */
-    bool is_issued;  /* the token was made over the API */
-    bool is_session; /* he signed in; neither: the token is one of auth.tokens_file */
+    bool is_wrong;                     /* he sent a token that this node does not know, and is nobody */
+    bool is_issued;                    /* the token was made over the API */
+    bool is_session;                   /* he signed in; neither: the token is one of auth.tokens_file */
+    uint8_t digest[TOKEN_DIGEST_SIZE]; /* of the token, if the state has it */
     /* chronosctl 0.1 or 0.2, whose `apply` and `diff` take each unknown member of a job, lock or notifier for a change
      */
     bool is_old_chronosctl;

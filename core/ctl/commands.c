@@ -296,6 +296,19 @@ static const struct flag context_flags[] = {
     END,
 };
 
+static const struct flag team_flags[] = {
+    {"tag", 0, FLAG_LIST, "KEY=VALUE", "tag of the team's jobs (default: team=TEAM); repeatable"},
+    {"name-prefix", 0, FLAG_TEXT, "PREFIX", "beginning of the names of the team's jobs"},
+    {"max-jobs", 0, FLAG_TEXT, "N", "most jobs"},
+    {"max-running", 0, FLAG_TEXT, "N", "most runs at once in the whole cluster"},
+    {"max-pauses", 0, FLAG_TEXT, "N", "most pauses that have not ended"},
+    {"min-interval", 0, FLAG_TEXT, "DURATION", "shortest time between the due times of a job"},
+    {"user", 0, FLAG_TEXT, "USER", "system user of the team's commands; allowed_users of the nodes must have it"},
+    {"node-tag", 0, FLAG_LIST, "KEY=VALUE", "runs go only to nodes with this tag; repeatable"},
+    {"description", 0, FLAG_TEXT, "TEXT", "for example whom to ask"},
+    CHECK_ONLY,
+    END,
+};
 static const struct flag token_create_flags[] = {
     {"role", 0, FLAG_TEXT, "ROLE", "viewer, operator, editor or administrator"},
     TAG_OF_JOBS,
@@ -400,6 +413,8 @@ static const struct group groups[] = {
     {"debug", {NULL}, "Information for a question or a report about Chronos."},
     {"migrate", {NULL}, "Job files from other schedulers, made without a server. FILE - is standard input."},
     {"token", {"tokens"}, "Tokens for the HTTP API. NAME says who uses the token."},
+    {"team", {"teams"}, "Limits, system user and nodes for the jobs of a scope."},
+    {"session", {"sessions"}, "The sessions of people who have signed in."},
     {"audit", {NULL}, "The audit log: who changed what, when and from where."},
 };
 
@@ -780,6 +795,32 @@ static const struct command commands[] = {
      "\n"
      "Example:\n"
      "  chronosctl token revoke ci\n"},
+    {"team", "list", "", 0, 0, NULL, run_team_list, "List teams",
+     "Example:\n"
+     "  chronosctl team list\n"},
+    {"team", "get", "TEAM", 1, 1, NULL, run_resource_get, "Show a team",
+     "Example:\n"
+     "  chronosctl team get web\n"},
+    {"team", "set", "TEAM", 1, 1, team_flags, run_team_set, "Create or change a team",
+     "What you leave out stays as it is. The value none removes a setting.\n"
+     "\n"
+     "Examples:\n"
+     "  chronosctl team set web --user web-jobs --max-jobs 200 --max-running 20 --min-interval 1m\n"
+     "  chronosctl team set web --max-jobs none\n"},
+    {"team", "delete", "TEAM...", 1, ARGUMENTS_MAX, NULL, run_resource_delete, "Delete teams",
+     "The jobs stay. They lose the team's limits, and run as the jobs' user on any node.\n"
+     "\n"
+     "Example:\n"
+     "  chronosctl team delete web\n"},
+    {"session", "list", "", 0, 0, wide_flags, run_session_list, "List who is signed in",
+     "Example:\n"
+     "  chronosctl session list\n"},
+    {"session", "end", "NAME|ID...", 1, ARGUMENTS_MAX, NULL, run_session_end, "End the sessions of a person, or one",
+     "The person can sign in again, unless you remove the account, too.\n"
+     "\n"
+     "Examples:\n"
+     "  chronosctl session end ana\n"
+     "  chronosctl session end oidc:bob\n"},
     {"audit", "list", "", 0, 0, audit_list_flags, run_audit_list, "List changes, the newest first",
      "-o json also shows what was there before. Secrets are masked.\n"
      "\n"

@@ -250,9 +250,15 @@ static enum status put_value(const struct arguments *arguments, const struct fla
     return put_text(arguments, flag->name, object, key, err);
 }
 
+enum status job_flags_pairs(const struct arguments *arguments, const char *flag, cJSON *object, const char *member,
+                            struct error *err)
+{
+    return put_pairs(arguments, flag, '=', object, member, err);
+}
+
 enum status job_flags_tags(const struct arguments *arguments, cJSON *object, struct error *err)
 {
-    return put_pairs(arguments, "tag", '=', object, "tags", err);
+    return job_flags_pairs(arguments, "tag", object, "tags", err);
 }
 
 enum status job_flags_document(const struct arguments *arguments, cJSON **ret, struct error *err)

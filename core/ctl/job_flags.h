@@ -20,6 +20,9 @@ must_use enum status job_flags_executor(const struct arguments *arguments, struc
                                         struct error *err);
 void executor_flags_deinit(struct executor_flags *flags);
 
+/* Sets the member to the KEY=VALUE pairs of the flag, if that was given. */
+must_use enum status job_flags_pairs(const struct arguments *arguments, const char *flag, cJSON *object,
+                                     const char *member, struct error *err);
 /* Adds `tags` from --tag, if that was given. */
 must_use enum status job_flags_tags(const struct arguments *arguments, cJSON *object, struct error *err);
 

@@ -7,4 +7,7 @@ const struct kind_words kinds[] = {
     [KIND_NOTIFIER] = {"notifier", "notifiers"},
     [KIND_JOB] = {"job", "jobs"},
     [KIND_PAUSE] = {"pause", "pauses"},
+    [KIND_TEAM] = {"team", "teams"},
+    [KIND_TOKEN] = {"token", "tokens"},
+    [KIND_SESSION] = {"session", "sessions"},
 };

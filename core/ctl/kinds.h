@@ -10,6 +10,9 @@ enum kind {
     KIND_NOTIFIER,
     KIND_JOB,
     KIND_PAUSE,
+    KIND_TEAM,
+    KIND_TOKEN,
+    KIND_SESSION,
     KIND_IN_FILES = KIND_PAUSE, /* number of kinds that files have: all before the pauses */
 };
 

@@ -135,8 +135,9 @@ static void append_name(struct invocation *invocation, const cJSON *row)
     buffer_append_char(&invocation->out, '\n');
 }
 
-static int show_table(struct invocation *invocation, enum kind kind, const cJSON *rows)
+static int show_table(struct invocation *invocation, const cJSON *rows)
 {
+    const enum kind kind = resource_kind(invocation);
     static const char *const headers[][8] = {
         [KIND_CALENDAR] = {"NAME", "DAYS", "WEEKLY", "PERIODS", "TIMEZONE", NULL},
         [KIND_LOCK] = {"NAME", "CAPACITY", "HELD BY", "WAITING", NULL},
@@ -153,7 +154,7 @@ static int show_table(struct invocation *invocation, enum kind kind, const cJSON
     return invocation_table(invocation, &table);
 }
 
-static int get_list(struct invocation *invocation, enum kind kind, cJSON **ret)
+int resource_get_list(struct invocation *invocation, enum kind kind, cJSON **ret)
 {
     struct buffer path;
     api_path(&path, kinds[kind].list, NULL, NULL);
@@ -162,17 +163,16 @@ static int get_list(struct invocation *invocation, enum kind kind, cJSON **ret)
     return code;
 }
 
-int run_resource_list(struct invocation *invocation)
+int resource_list(struct invocation *invocation, enum kind kind, resource_table show)
 {
-    enum kind kind = resource_kind(invocation);
     cJSON *answer;
     const cJSON *row;
-    int code = get_list(invocation, kind, &answer);
+    int code = resource_get_list(invocation, kind, &answer);
     if (code != EXIT_CODE_OK)
         return code;
     const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, kinds[kind].list);
     if (invocation->format == FORMAT_TABLE)
-        code = show_table(invocation, kind, rows);
+        code = show(invocation, rows);
     else if (invocation->format != FORMAT_NAME)
         code = invocation_show(invocation, answer);
     else
@@ -180,6 +180,11 @@ int run_resource_list(struct invocation *invocation)
             append_name(invocation, row);
     cJSON_Delete(answer);
     return code;
+}
+
+int run_resource_list(struct invocation *invocation)
+{
+    return resource_list(invocation, resource_kind(invocation), show_table);
 }
 
 /* --- get --- */
@@ -312,7 +317,7 @@ static int end_pauses(struct invocation *invocation, const char *job)
 {
     cJSON *answer;
     const cJSON *pause;
-    int ended = 0, others = 0, code = get_list(invocation, KIND_PAUSE, &answer);
+    int ended = 0, others = 0, code = resource_get_list(invocation, KIND_PAUSE, &answer);
     if (code != EXIT_CODE_OK)
         return code;
     cJSON_ArrayForEach(pause, cJSON_GetObjectItemCaseSensitive(answer, kinds[KIND_PAUSE].list)) {

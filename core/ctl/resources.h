@@ -7,12 +7,21 @@
 
 enum kind resource_kind(const struct invocation *invocation); /* of the group that the command belongs to */
 
+/* Reads all pages of the list. Returns an exit code, as the next ones do. */
+int resource_get_list(struct invocation *invocation, enum kind kind, cJSON **ret);
+/* Prints the list in the chosen format; `show` prints the table. */
+typedef int (*resource_table)(struct invocation *invocation, const cJSON *rows);
+int resource_list(struct invocation *invocation, enum kind kind, resource_table show);
+
 /* Reads a resource; *ret is NULL if there is none. `etag` gets its version. Returns an exit code. */
 int resource_find(struct invocation *invocation, enum kind kind, const char *name, cJSON **ret, char etag[128]);
 /* Stores `document` and reports the result, with `more` behind it (may be NULL): `lock "db" updated: capacity 3`.
  * `etag` "": the resource is new. */
 int resource_store(struct invocation *invocation, enum kind kind, const char *name, const char *etag,
                    const cJSON *document, const char *more);
+
+/* "etl-*, team=backend", or "all" (tokens.c). Both may be NULL. */
+void scope_cell(struct table *table, const char *prefix, const cJSON *tags);
 
 /* One line about a pause: `pause pause_... begins now: all jobs, until ...`. */
 int show_pause(struct invocation *invocation, const cJSON *pause, const char *what);

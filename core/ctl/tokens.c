@@ -6,9 +6,9 @@
 #include "base/json.h"
 #include "ctl/job_flags.h"
 #include "ctl/jobs.h"
+#include "ctl/resources.h"
 #include "ctl/rest.h"
 #include "ctl/show.h"
-#include "ctl/text.h"
 #include "ctl/token.h"
 
 static const char collection[] = "tokens";
@@ -20,14 +20,13 @@ static int no_memory(void)
 }
 
 /* "etl-*, team=backend"; nothing for a token without a scope */
-static void append_scope(struct buffer *out, const cJSON *token)
+static void append_scope(struct buffer *out, const char *prefix, const cJSON *tags)
 {
-    const char *prefix = member_string(token, "name_prefix");
     const cJSON *tag;
     size_t start = out->size;
     if (prefix != NULL && prefix[0] != '\0')
         buffer_appendf(out, "%s*", prefix);
-    cJSON_ArrayForEach(tag, cJSON_GetObjectItemCaseSensitive(token, "tags"))
+    cJSON_ArrayForEach(tag, tags)
         buffer_appendf(out, "%s%s=%s", out->size > start ? ", " : "", tag->string,
                        cJSON_IsString(tag) ? tag->valuestring : "?");
 }
@@ -56,10 +55,10 @@ static void describe(struct invocation *invocation, const cJSON *token, struct b
     const char *end = member_string(token, "expires_at");
     struct buffer scope;
     buffer_init(&scope, 4096);
-    append_scope(&scope, token);
+    append_scope(&scope, member_string(token, "name_prefix"), cJSON_GetObjectItemCaseSensitive(token, "tags"));
     buffer_appendf(out, "token \"%s\" created: role %s%s%s, %s", member_string(token, "name"),
-                   member_string(token, "role"), scope.size > 0 ? " for the jobs " : "", scope.size > 0 ? scope.data : "",
-                   end != NULL ? "ends " : "without end");
+                   member_string(token, "role"), scope.size > 0 ? " for the jobs " : "",
+                   scope.size > 0 ? scope.data : "", end != NULL ? "ends " : "without end");
     buffer_deinit(&scope);
     if (end != NULL)
         append_exact_time(invocation, end, out);
@@ -140,11 +139,11 @@ int run_token_create(struct invocation *invocation)
 
 /* --- list --- */
 
-static void scope_cell(struct table *table, const cJSON *token)
+void scope_cell(struct table *table, const char *prefix, const cJSON *tags)
 {
     struct buffer text;
     buffer_init(&text, 4096);
-    append_scope(&text, token);
+    append_scope(&text, prefix, tags);
     table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : "all");
     buffer_deinit(&text);
 }
@@ -160,7 +159,7 @@ static int show_table(struct invocation *invocation, const cJSON *rows)
         bool is_valid = state != NULL && strcmp(state, "valid") == 0;
         table_cell(&table, CELL_PLAIN, member_string(row, "name"));
         table_cell(&table, CELL_PLAIN, member_string(row, "role"));
-        scope_cell(&table, row);
+        scope_cell(&table, member_string(row, "name_prefix"), cJSON_GetObjectItemCaseSensitive(row, "tags"));
         table_cell(&table, is_valid ? CELL_GOOD : CELL_FAINT, state);
         table_cell(&table, CELL_PLAIN, member_string(row, "created_by"));
         time_cell(invocation, &table, row, "expires_at");
@@ -171,28 +170,7 @@ static int show_table(struct invocation *invocation, const cJSON *rows)
 
 int run_token_list(struct invocation *invocation)
 {
-    struct buffer path;
-    cJSON *answer;
-    const cJSON *row;
-    api_path(&path, collection, NULL, NULL);
-    int code = rest_list(invocation, path.data, collection, 0, &answer);
-    buffer_deinit(&path);
-    if (code != EXIT_CODE_OK)
-        return code;
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, collection);
-    if (invocation->format == FORMAT_TABLE)
-        code = show_table(invocation, rows);
-    else if (invocation->format != FORMAT_NAME)
-        code = invocation_show(invocation, answer);
-    else
-        cJSON_ArrayForEach(row, rows) {
-            const char *name = member_string(row, "name");
-            text_append_safe(&invocation->out, name != NULL ? name : "?", name != NULL ? strlen(name) : 1,
-                             TEXT_ONE_LINE);
-            buffer_append_char(&invocation->out, '\n');
-        }
-    cJSON_Delete(answer);
-    return code;
+    return resource_list(invocation, KIND_TOKEN, show_table);
 }
 
 /* --- revoke --- */

@@ -8,6 +8,6 @@ chronos_module(state
     apply_events.c apply_resources.c apply_backfill.c apply_ping.c apply_requeue.c apply_audit.c apply_strikes.c
     apply_ping_job.c apply_ping_output.c apply_last.c history.c
     apply_rounds.c apply_steps.c apply_joins.c apply_collect.c apply_reach.c apply_health.c apply_alerts.c apply_pauses.c
-    apply_fencing.c apply_upgrade.c apply_message.c
+    apply_fencing.c apply_upgrade.c apply_message.c apply_credential.c
     check.c check_row.c snapshot_format.c snapshot_write.c snapshot_read.c snapshot_load.c
   USES chronos_base chronos_plugin PkgConfig::CRYPTO PkgConfig::ZSTD)

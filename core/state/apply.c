@@ -145,7 +145,7 @@ static enum status take_tagged(struct apply *a, enum command_type type)
     if (!take_command_fields(&a->body, type, &a->origin, &a->own))
         return error_set(a->err, STATUS_NOT_IMPLEMENTED,
                          "the command has a field that a newer version of Chronos wrote");
-    return a->body.failed ? apply_malformed(a) : STATUS_OK;
+    return a->body.failed ? apply_malformed(a) : check_credential(a);
 }
 
 static enum status apply_entry(struct apply *a, const struct state_entry *entry, struct apply_result *result)
@@ -179,7 +179,7 @@ static enum status apply_entry(struct apply *a, const struct state_entry *entry,
     memset(&a->own, 0, sizeof a->own);
     a->shown.size = 0;
     status = has_fields ? take_tagged(a, command_type_of(entry->command)) : STATUS_OK;
-    if (!status)
+    if (!status && !result->status)
         status = command_is_idempotent(entry->command) ? carry_out_once(a, command_type_of(entry->command))
                                                        : carry_out(a, command_type_of(entry->command));
     if (!status && a->origin.audit.action.size > 0 && !result->status && result->replayed_status == 0)

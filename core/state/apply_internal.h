@@ -383,4 +383,7 @@ enum status apply_malformed(struct apply *a);
 enum status apply_refuse(struct apply *a, enum status status);
 void apply_void_item(struct apply *a, enum status status);
 
+/* apply_credential.c: refuses the command as UNAUTHENTICATED if its token or session has been revoked. */
+must_use enum status check_credential(struct apply *a);
+
 #endif

@@ -149,6 +149,8 @@ void command_sign(struct buffer *command, const struct command_origin *origin)
     put_text_field(command, COMMAND_FIELD_ADDRESS, origin->address);
     put_text_field(command, COMMAND_FIELD_REQUEST, origin->request);
     put_audit(command, &origin->audit);
+    if (origin->credential.kind != CREDENTIAL_NONE)
+        put_field(command, COMMAND_FIELD_CREDENTIAL, (struct bytes){&origin->credential, sizeof origin->credential});
     buffer_append(command, own.data, own.size);
     if (own.failed && !command->failed)
         command->failed = own.failed;

@@ -67,6 +67,7 @@ enum {
     COMMAND_FIELD_BEFORE = 6,
     COMMAND_FIELD_AFTER = 7,
     COMMAND_FIELD_TAKEN_BY = 8,
+    COMMAND_FIELD_CREDENTIAL = 9, /* level 3: struct command_credential */
     COMMAND_FIELD_OWN = 64,
     COMMAND_FIELD_NODE = COMMAND_FIELD_OWN,      /* of DRAIN: drain.name */
     COMMAND_FIELD_DEPENDS = COMMAND_FIELD_OWN,   /* of JOB_PUT: struct depends_item, packed */
@@ -121,6 +122,14 @@ struct audit_entry {
     struct bytes node;          /* node_id of the node that took the request */
 };
 
+/* The token or session with which a change was asked for. Apply refuses the change if that has been revoked. */
+enum credential_kind { CREDENTIAL_NONE, CREDENTIAL_TOKEN /* its name is the principal */, CREDENTIAL_SESSION };
+enum { COMMAND_DIGEST_SIZE = 32 };
+struct command_credential {
+    uint8_t kind; /* enum credential_kind */
+    uint8_t digest[COMMAND_DIGEST_SIZE];
+};
+
 /* The origin of a change: name of the token, address of the client, id of the request. "": none, as for changes by
  * the cluster itself. */
 struct command_origin {
@@ -128,6 +137,7 @@ struct command_origin {
     char address[COMMAND_ADDRESS_MAX + 1];
     char request[COMMAND_REQUEST_MAX + 1];
     struct audit_entry audit;
+    struct command_credential credential;
 };
 /* Converts a command from format 1 to format 2. `origin` NULL: the cluster itself. */
 void command_raise(struct buffer *command, const struct command_origin *origin);

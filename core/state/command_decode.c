@@ -52,6 +52,13 @@ static struct bytes *audit_value(struct audit_entry *audit, uint16_t tag)
     return tag >= COMMAND_FIELD_ACTION && tag <= COMMAND_FIELD_TAKEN_BY ? values[tag - COMMAND_FIELD_ACTION] : NULL;
 }
 
+static void take_credential(struct reader *fields, struct bytes value, struct command_credential *ret)
+{
+    if (value.size == sizeof *ret)
+        memcpy(ret, value.data, sizeof *ret);
+    fields->failed |= ret->kind != CREDENTIAL_TOKEN && ret->kind != CREDENTIAL_SESSION;
+}
+
 bool take_command_fields(struct reader *body, enum command_type type, struct command_origin *ret,
                          struct command_own *ret_own)
 {
@@ -68,6 +75,8 @@ bool take_command_fields(struct reader *body, enum command_type type, struct com
             take_text_field(&fields, value, ret->address, sizeof ret->address);
         else if (tag == COMMAND_FIELD_REQUEST)
             take_text_field(&fields, value, ret->request, sizeof ret->request);
+        else if (tag == COMMAND_FIELD_CREDENTIAL)
+            take_credential(&fields, value, &ret->credential);
         else if (audit_value(&ret->audit, tag) != NULL)
             *audit_value(&ret->audit, tag) = value;
         else if (ret_own != NULL && tag >= COMMAND_FIELD_OWN && tag < COMMAND_FIELD_OWN + own_count(type))
