@@ -600,6 +600,7 @@ static enum status open_scheduler(struct node *node, struct error *err)
         .executions_kept = config->storage.executions_kept,
         .executions_max_bytes = (uint64_t)config->storage.executions_max_bytes,
         .selects = leader_selects_job,
+        .team_of = leader_team_of,
         .arg = node->cluster,
         .lacks_key = leader_lacks_key,
         .key_arg = &node->leader,

@@ -38,6 +38,17 @@ bool leader_selects_job(void *cluster, uint64_t serial, struct bytes names, stru
     return is_selected;
 }
 
+const struct team *leader_team_of(void *cluster, const struct teams *teams, uint64_t serial)
+{
+    struct state_view view;
+    struct error err;
+    if (state_view_begin(cluster_state(cluster), &view, &err) != STATUS_OK)
+        fatal("the team of a job cannot be read", &err); /* otherwise the job would escape its team's limits */
+    const struct team *team = teams_of_job(teams, &view, serial);
+    state_view_end(&view);
+    return team;
+}
+
 bool leader_lacks_key(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZE])
 {
     const struct leader *leader = arg;

@@ -29,6 +29,8 @@ struct leader {
 struct leader_ops leader_ops(struct leader *leader);
 /* `selects` of scheduler_config; arg is the cluster. */
 bool leader_selects_job(void *cluster, uint64_t serial, struct bytes names, struct bytes tags);
+/* `team_of` of scheduler_config; arg is the cluster. */
+const struct team *leader_team_of(void *cluster, const struct teams *teams, uint64_t serial);
 /* `lacks_key` of scheduler_config; arg is the leader. */
 bool leader_lacks_key(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZE]);
 

@@ -266,6 +266,7 @@ struct attempt_times attempts_times(struct attempts *attempts, const struct atte
                                   .start_returned = attempt->start_returned,
                                   .is_given_back = attempt->is_given_back,
                                   .completed = attempt->completed,
+                                  .waits = attempt->waits,
                                   .started_ms = attempt->started_ms,
                                   .started_ns = attempt->started_ns,
                                   .ended_ns = attempt->ended_ns};
@@ -487,6 +488,32 @@ static int32_t take_capture(struct attempts *attempts, const struct dispatcher *
         code = CHRONOS_NOMEM;
     else
         *ret = capture_ref(attempt->capture);
+    unlock(attempts);
+    return code;
+}
+
+static void end_wait(struct attempts *attempts, struct attempt *attempt)
+{
+    attempt->waits = false;
+    attempt->started_ms = attempts->clock->wall_ms(attempts->clock->arg);
+    attempt->started_ns = now_ns(attempts);
+    if (attempt->start_returned)
+        post(attempts, attempt);
+}
+
+int32_t attempts_defer(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, bool waits)
+{
+    int32_t code = CHRONOS_OK;
+    lock(attempts);
+    struct attempt *attempt = at(attempts, token);
+    if (!is_active(attempt, dispatcher) || attempt->written_off)
+        code = CHRONOS_NOTFOUND;
+    else if (waits && (attempt->start_returned || attempt->is_found))
+        code = CHRONOS_MISUSE;
+    else if (waits)
+        attempt->waits = true;
+    else if (attempt->waits)
+        end_wait(attempts, attempt);
     unlock(attempts);
     return code;
 }

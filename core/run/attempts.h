@@ -50,6 +50,7 @@ struct attempt {
     struct job *job;               /* a reference until start() has returned; NULL: none */
     int64_t timeout_ms;            /* 0: none */
     bool outlives_lease;           /* it continues if the node loses its lease */
+    uint32_t places;               /* see chronos_run */
     /* It went on while this node's process was away (reattach.h). */
     bool is_found;
     struct buffer found; /* data of the plugin, with its version */
@@ -71,6 +72,7 @@ struct attempt {
     bool report_queued, is_outboxed;
     struct attempt *next_report;
     bool start_waits; /* it is in the list of start_reports.c */
+    bool is_deferred; /* the loop has handled `waits` (deferred.c) */
     uint64_t start_report_ms;
     struct attempt *next_start;
     void (*tried)(void *arg, const struct run_report *report); /* NULL: no trial (run.h) */
@@ -86,6 +88,7 @@ struct attempt {
     bool called;  /* start() was called, so the executor knows the token */
     bool is_kept; /* `local/` has data that finds it after a restart */
     bool start_returned;
+    bool waits;         /* the executor has deferred it, and has not begun its work (CHRONOS_DEFER) */
     bool is_given_back; /* the plugin did not get the run, because its process had ended */
     bool completed;     /* it has ended: complete() was called, or start() failed */
     bool written_off;   /* the loop does not wait for it any more: a completion has no effect */
@@ -135,7 +138,7 @@ struct attempt *attempts_take_posted(struct attempts *attempts);
 bool attempts_write_off(struct attempts *attempts, struct attempt *attempt);
 /* The current times and flags. Once `completed` is set, they do not change. */
 struct attempt_times {
-    bool called, start_returned, is_given_back, completed;
+    bool called, start_returned, is_given_back, completed, waits;
     int64_t started_ms;
     uint64_t started_ns, ended_ns;
 };
@@ -169,6 +172,8 @@ void attempts_name_job(struct attempts *attempts, uint64_t token, char *out, siz
 /* [any] Calls of the executor; they return ABI status codes. */
 int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
                           const struct chronos_result *result);
+/* `waits` true: only during start(). False: the run starts now. */
+int32_t attempts_defer(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, bool waits);
 /* Notes that data of the run is kept. False: the run has completed. */
 bool attempts_note_kept(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
                         struct id *ret_execution, uint32_t *ret_number);

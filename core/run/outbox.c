@@ -12,11 +12,11 @@ static void flush(struct runner *runner)
     local_writer_put_outbox(runner->writer, &runner->reports.outbox_rows);
 }
 
-/* No effect for REPORT_STARTED, a stored report, or an attempt that was given up. */
+/* No effect for an attempt that goes on, a stored report, or an attempt that was given up. */
 static void add(struct runner *runner, struct attempt *attempt)
 {
     struct reports *reports = &runner->reports;
-    if (attempt->report.kind == REPORT_STARTED || attempt->is_outboxed || attempt->phase == ATTEMPT_GONE)
+    if (attempt->phase != ATTEMPT_FINISHED || attempt->is_outboxed)
         return;
     buffer_clear(&reports->command);
     buffer_clear(&reports->row);

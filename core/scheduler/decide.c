@@ -305,7 +305,7 @@ static void add_slot(struct scheduler *s, struct decision *decision, int64_t slo
             add_run(s, decision, slot_ms, trigger, now_ms, i + 1);
 }
 
-static uint32_t homes_of(const struct scheduler *s, const struct job *job)
+static uint32_t homes_of(struct scheduler *s, struct job *job)
 {
     return demand_is_for_all(job->demand) ? nodes_of_all(s, job) : 0;
 }
@@ -411,12 +411,12 @@ static bool is_taken(const struct job *job, uint8_t home)
 }
 
 /* -1: no node; slot->reason says why. */
-static int place_for(struct scheduler *s, const struct job *job, struct decided_slot *slot)
+static int place_for(struct scheduler *s, struct job *job, struct decided_slot *slot)
 {
     bool catchup = slot->trigger == TRIGGER_CATCHUP;
     if (slot->home == 0)
-        return node_choose(s, job->demand, catchup, &slot->reason);
-    return node_takes(s, slot->home - 1, catchup, &slot->reason) ? slot->home - 1 : -1;
+        return node_choose(s, job, catchup, &slot->reason);
+    return node_takes(s, job, slot->home - 1, catchup, &slot->reason) ? slot->home - 1 : -1;
 }
 
 /* Its start is delayed, it has to get locks first, or no node runs it. */
@@ -430,7 +430,7 @@ static bool starts_later(const struct job *job, struct decided_slot *slot)
 }
 
 /* A run that will wait for other runs of its job needs no node yet. */
-static void place_slots(struct scheduler *s, struct flight *flight, const struct job *job, struct decision *decision)
+static void place_slots(struct scheduler *s, struct flight *flight, struct job *job, struct decision *decision)
 {
     struct decided_slot *slots = s->slots;
     if (job_awaits_start(s, job) && !demand_is_for_all(job->demand))
@@ -448,7 +448,7 @@ static void place_slots(struct scheduler *s, struct flight *flight, const struct
         if (node < 0)
             continue;
         slots[i].node = (uint8_t)node;
-        flight_place(s, flight, node, catchup);
+        flight_place_slot(s, flight, job, node, catchup);
     }
 }
 

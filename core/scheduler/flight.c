@@ -51,6 +51,12 @@ void flight_place(struct scheduler *s, struct flight *flight, int node, bool cat
     }
 }
 
+void flight_place_slot(struct scheduler *s, struct flight *flight, struct job *job, int node, bool catchup)
+{
+    (void)job;
+    flight_place(s, flight, node, catchup);
+}
+
 void flight_end(struct scheduler *s, struct flight *flight)
 {
     uint64_t slot = (uint64_t)(flight - s->flights);

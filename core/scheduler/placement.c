@@ -164,8 +164,9 @@ static bool is_better(const struct node *a, const struct node *b)
     return a->active < b->active || (a->active == b->active && a->placed < b->placed);
 }
 
-bool node_takes(const struct scheduler *s, int node, bool catchup, enum reason *ret_reason)
+bool node_takes(struct scheduler *s, struct job *job, int node, bool catchup, enum reason *ret_reason)
 {
+    (void)job;
     const struct node *at = &s->nodes[node];
     *ret_reason = at->health != NODE_PLACEABLE ? REASON_NO_NODE : has_room(at, catchup) ? REASON_NONE : REASON_CAPACITY;
     return *ret_reason == REASON_NONE;
@@ -200,9 +201,9 @@ static int choose(const struct scheduler *s, uint32_t nodes, bool catchup, enum 
     return best;
 }
 
-int node_choose(const struct scheduler *s, struct demand *demand, bool catchup, enum reason *ret_reason)
+int node_choose(struct scheduler *s, struct job *job, bool catchup, enum reason *ret_reason)
 {
-    return choose(s, demand_nodes(s, demand), catchup, ret_reason);
+    return choose(s, demand_nodes(s, job->demand), catchup, ret_reason);
 }
 
 /* A restarted node has the fewest runs, so it would get back every run that it lost. If it keeps crashing, it would
@@ -260,8 +261,8 @@ uint32_t scheduler_homes(const struct scheduler *s, uint64_t serial, struct plac
 enum reason scheduler_waits_for(struct scheduler *s, uint64_t serial)
 {
     enum reason reason = REASON_NONE;
-    const struct job *job = scheduler_job(s, serial);
+    struct job *job = scheduler_job(s, serial);
     if (job != NULL)
-        (void)node_choose(s, job->demand, false, &reason); /* only the reason is needed */
+        (void)node_choose(s, job, false, &reason); /* only the reason is needed */
     return reason;
 }

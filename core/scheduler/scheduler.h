@@ -10,6 +10,7 @@
 
 #include "schedule/calendar.h"
 #include "state/state.h"
+#include "state/team.h"
 
 struct scheduler;
 
@@ -26,6 +27,8 @@ struct scheduler_config {
     /* Whether the job has one of the names (texts, members.h; empty: any) and all tags. NULL: no pause or notifier that
      * chooses jobs applies to any. */
     bool (*selects)(void *arg, uint64_t serial, struct bytes names, struct bytes tags);
+    /* As teams_of_job, in the newest state. NULL: no job is in a team. */
+    const struct team *(*team_of)(void *arg, const struct teams *teams, uint64_t serial);
     void *arg;
     /* Whether this node lacks the key of one of the variables (texts); then it writes `why`. NULL: it never does. */
     bool (*lacks_key)(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZE]);

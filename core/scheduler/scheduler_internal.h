@@ -515,11 +515,11 @@ uint32_t demands_count_waiting(const struct scheduler *s);
 int node_find(const struct scheduler *s, const char *name);
 void node_left(struct scheduler *s, struct bytes name);
 void node_changed(struct scheduler *s, const struct node_row *row);
-int node_choose(const struct scheduler *s, struct demand *demand, bool catchup, enum reason *ret_reason);
+int node_choose(struct scheduler *s, struct job *job, bool catchup, enum reason *ret_reason);
 /* As node_choose for a waiting run: avoids the node that lost the run or gave it back, if possible. */
 int node_choose_for(const struct scheduler *s, const struct run *run, enum reason *ret_reason);
 /* The node has capacity for one more run. */
-bool node_takes(const struct scheduler *s, int node, bool catchup, enum reason *ret_reason);
+bool node_takes(struct scheduler *s, struct job *job, int node, bool catchup, enum reason *ret_reason);
 /* Placement `all`: bits of the nodes that have their own run. */
 uint32_t nodes_of_all(const struct scheduler *s, const struct job *job);
 void node_occupy(struct scheduler *s, struct run *run); /* counts the run as an attempt of the node's session */
@@ -558,6 +558,7 @@ enum status slots_due_now(struct scheduler *s, struct job *job, int64_t now_ms, 
 struct flight *flight_begin(struct scheduler *s, enum command_type type); /* NULL: too many commands */
 bool flight_add(struct flight *flight, union flight_item item);
 void flight_place(struct scheduler *s, struct flight *flight, int node, bool catchup);
+void flight_place_slot(struct scheduler *s, struct flight *flight, struct job *job, int node, bool catchup);
 void flight_end(struct scheduler *s, struct flight *flight);     /* `arena` has the encoded command */
 void flight_release(struct scheduler *s, struct flight *flight); /* releases its jobs, runs and capacity */
 

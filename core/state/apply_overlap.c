@@ -10,8 +10,10 @@
 
 static enum reason held_by(const struct open_run *run)
 {
-    bool has_no_node =
-        run->reason == REASON_CAPACITY || run->reason == REASON_NO_NODE || run->reason == REASON_EXECUTOR_FAILED;
+    bool has_no_node = run->reason == REASON_CAPACITY || run->reason == REASON_NO_NODE ||
+                       run->reason == REASON_EXECUTOR_FAILED || reason_is_team(run->reason);
+    if (run->phase == PHASE_ASSIGNED && run->reason == REASON_CONNECTION)
+        return REASON_OVERLAP; /* its node has it */
     return run->phase == PHASE_READY && run->started_ms == 0 && has_no_node ? run->reason : REASON_NONE;
 }
 

@@ -143,7 +143,12 @@ bool reason_loses_time(enum reason reason)
 {
     return reason == REASON_MISSED || reason == REASON_CATCHUP_WINDOW || reason == REASON_CATCHUP_LIMIT ||
            reason == REASON_NO_NODE || reason == REASON_CAPACITY || reason == REASON_EXECUTOR_FAILED ||
-           reason == REASON_QUEUE_FULL || reason == REASON_RESTORED;
+           reason == REASON_QUEUE_FULL || reason == REASON_RESTORED || reason_is_team(reason);
+}
+
+bool reason_is_team(enum reason reason)
+{
+    return reason == REASON_TEAM_LIMIT || reason == REASON_TEAM_NODES;
 }
 
 bool reason_is_overlap(enum reason reason)

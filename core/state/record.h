@@ -72,7 +72,10 @@ enum {
     X(PING, "ping", "The job runs elsewhere, and no ping has come yet.")                                               \
     X(QUARANTINED, "quarantined", "The job is quarantined, because its runs crashed the plugin of its executor.")      \
     X(PARENT, "parent", "A job that this one depends on did not end as asked.")                                        \
-    X(DISABLED, "disabled", "The job was disabled before the run could start.")
+    X(DISABLED, "disabled", "The job was disabled before the run could start.")                                        \
+    X(CONNECTION, "connection", "The request waits for a free connection.")                                            \
+    X(TEAM_LIMIT, "team_limit", "The team of the job has as many runs as its max_running allows.")                     \
+    X(TEAM_NODES, "team_nodes", "No running node for this job has the node_tags of its team.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")
@@ -120,6 +123,7 @@ bool run_status_is_failure(enum run_status status); /* FAILED, TIMEOUT, LOST */
 enum run_status run_status_combine(enum run_status a, enum run_status b);
 enum reason reason_parse(const char *name); /* NONE: NULL, or unknown */
 bool reason_loses_time(enum reason reason); /* a due time that is skipped for it is lost, and not by plan */
+bool reason_is_team(enum reason reason);    /* a setting of the job's team holds the run */
 bool reason_is_overlap(enum reason reason); /* another run of the job does the work */
 struct step_end step_end_of(uint64_t serial, enum run_status status, enum reason reason);
 /* The time from which catchup_window counts, by the wall clock: the scheduled time, or the creation of a run that

@@ -170,6 +170,9 @@ const WAITS = {
   waiting: "waits for the previous run",
   capacity: "waits: all nodes are busy",
   no_node: "waits: no node matches its placement",
+  team_limit: "waits: its team has too many runs at once",
+  team_nodes: "waits: no node of its team matches",
+  connection: "waits for a free connection",
   lock: "waits for a lock",
   jitter: "waits for a moment, as the job asks",
   ping: "waits for a ping",
@@ -192,6 +195,8 @@ const ENDS = {
   failures: "skipped: the job was disabled after its failures",
   capacity: "skipped: the previous run still waited for a free node",
   no_node: "skipped: the previous run still waited for a node",
+  team_limit: "skipped: the previous run still waited for other runs of its team",
+  team_nodes: "skipped: the previous run still waited for a node of its team",
   user: "cancelled by a person",
   replaced: "cancelled: a newer run took its place",
   job_deleted: "cancelled: the job was deleted",
@@ -264,7 +269,7 @@ export function owner(run) {
 export function kind(run) {
   if (run.status === "success") return "good";
   if (run.status === "running") return "run";
-  if (run.status === "skipped" && ["catchup_window", "no_node", "capacity", "parent"].includes(run.reason)) return "miss";
+  if (run.status === "skipped" && ["catchup_window", "no_node", "capacity", "team_limit", "team_nodes", "parent"].includes(run.reason)) return "miss";
   if (["failed", "timeout", "lost"].includes(run.status)) return "bad";
   return "off";
 }
