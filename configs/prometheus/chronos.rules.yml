@@ -194,6 +194,14 @@ groups:
         annotations:
           summary: "One Chronos run in a hundred starts {{ $value | humanizeDuration }} late, or more"
 
+      - alert: ChronosLoopStalls
+        expr: rate(chronos_loop_stall_seconds_sum[10m]) > 0.01
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The event loop of Chronos node {{ $labels.instance }} stalls again and again"
+
       - alert: ChronosExecutorWedged
         expr: chronos_executors_wedged > 0
         for: 1m

@@ -313,9 +313,8 @@ static void read_after(struct api *api, const struct http_request *request, uint
                                          consistent});
 }
 
-void api_handle(void *arg, const struct http_request *request)
+static void handle(struct api *api, const struct http_request *request)
 {
-    struct api *api = arg;
     struct route_match match;
     struct buffer allow;
     struct error err;
@@ -334,6 +333,7 @@ void api_handle(void *arg, const struct http_request *request)
     buffer_deinit(&allow);
     if (!is_admitted || status != STATUS_OK || !has_state(api, request, match.route))
         return;
+    turn_switch(api->route_names[match.route - api->routes]);
     if ((match.route->flags & ROUTE_SECRET_PATH) != 0) {
         match.route->handle(api, request, &match);
         return;
@@ -368,6 +368,13 @@ void api_handle(void *arg, const struct http_request *request)
     api->asked = NULL;
 }
 
+void api_handle(void *arg, const struct http_request *request)
+{
+    const char *before = turn_switch("request without a route");
+    handle(arg, request);
+    turn_switch(before);
+}
+
 void api_problem(void *arg, enum status code, int http_status, const char *detail, const char *request_id,
                  struct buffer *out)
 {
@@ -393,12 +400,15 @@ void api_common_headers(void *arg, struct buffer *out)
 static enum status make_router(struct api *api, struct error *err)
 {
     api->routes = calloc(api_route_count, sizeof *api->routes);
-    if (api->routes == NULL)
+    api->route_names = calloc(api_route_count, sizeof *api->route_names);
+    if (api->routes == NULL || api->route_names == NULL)
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
     memcpy(api->routes, api_routes, api_route_count * sizeof *api->routes);
     api->route_count = api_route_count;
     for (size_t i = 0; i < api_route_count; i++) {
         assert(api_routes[i].flags != 0); /* the route lacks its role */
+        (void)snprintf(api->route_names[i], sizeof api->route_names[i], "%s %s", http_method_name(api_routes[i].method),
+                       api_routes[i].pattern);
         if (api->routes[i].handle == handle_metrics)
             api->routes[i].pattern = api->config.config->metrics.path;
     }
@@ -461,6 +471,7 @@ enum status api_new(const struct api_config *config, struct api **ret, struct er
         job_metrics_free(api->job_metrics);
         job_index_deinit(&api->jobs);
         free(api->routes);
+        free(api->route_names);
         free(api->operations);
         free(api->free_slots);
         free(api);
@@ -557,6 +568,7 @@ void api_free(struct api *api)
     tokens_free(api->tokens);
     job_metrics_free(api->job_metrics);
     free(api->routes);
+    free(api->route_names);
     free(api->operations);
     free(api->free_slots);
     free(api);

@@ -17,6 +17,7 @@
 #include "base/histogram.h"
 #include "base/json.h"
 #include "base/map.h"
+#include "base/turn.h"
 #include "cluster/members.h"
 #include "http/router.h"
 #include "plugin/schema.h"
@@ -91,6 +92,7 @@ struct operation {
     struct caller caller;
     struct command_origin origin; /* the client, for the commands that the operation proposes */
     char asked[ASKED_SIZE];       /* method and path of a change, for the log; "": it is none */
+    const char *work;             /* its route, for turn_switch in later steps */
     uint32_t slot, generation;    /* slot and generation identify the operation in cluster_propose */
     bool used;
     operation_step step;
@@ -468,7 +470,8 @@ struct api {
     struct buffer signed_command;     /* of operation_propose */
     struct buffer audit[AUDIT_TEXTS]; /* of audit_describe */
     struct http_server *server;
-    struct route *routes; /* api_routes with the configured path of the metrics */
+    struct route *routes;    /* api_routes with the configured path of the metrics */
+    char (*route_names)[96]; /* "GET /api/v1/jobs", for turn_switch */
     size_t route_count;
     const struct route *open_routes[OPEN_ROUTES_MAX]; /* those that may be used without a token */
     size_t open_route_count;

@@ -55,6 +55,7 @@ struct import {
     struct caller caller;
     struct bearer bearer;
     char request_id[40];
+    const char *route; /* for turn_switch */
     uint8_t peer[16];
     bool has_peer;
     enum on_conflict on_conflict;
@@ -464,7 +465,9 @@ static void on_timer(uv_timer_t *timer)
     const struct imports *all = timer->data;
     for (struct import *at = all->first, *next; at != NULL && all->api->server != NULL; at = next) {
         next = at->next;
+        const char *before = turn_switch(at->route);
         go_on(at);
+        turn_switch(before);
     }
 }
 
@@ -550,6 +553,7 @@ void handle_job_import(void *arg, const struct http_request *request, const stru
     import->all = api->imports;
     import->token = request->token;
     import->caller = api->caller;
+    import->route = turn_work();
     memcpy(import->request_id, request->request_id, sizeof import->request_id);
     import->has_peer = request->peer != NULL;
     if (import->has_peer)

@@ -226,6 +226,18 @@ static void trace_metrics(const struct api *api, struct buffer *out)
     gauge(out, "chronos_trace_spans_waiting", "Spans that wait for the collector.", stats.waiting);
 }
 
+static void loop_metrics(struct buffer *out)
+{
+    const struct turn_stats *stats = turn_stats();
+    duration(out, "chronos_loop_stall_seconds", "Processor time of turns of the event loop that took more than 100 ms.",
+             stats->stalls, stats->stalls_ns);
+    metrics_head(out, "chronos_loop_longest_turn_seconds", "gauge",
+                 "Processor time of the longest turn of the event loop since the start, by the work that took most.");
+    for (uint32_t i = 0; i < stats->count; i++)
+        buffer_appendf(out, "chronos_loop_longest_turn_seconds{work=\"%s\"} %.4f\n", stats->longest[i].work,
+                       (double)stats->longest[i].ns / 1e9);
+}
+
 static uint64_t count_descriptors(void)
 {
     DIR *directory = opendir("/proc/self/fd");
@@ -293,6 +305,7 @@ static void write_node(struct api *api, struct buffer *out)
     run_metrics(api, out);
     http_metrics(api, out);
     trace_metrics(api, out);
+    loop_metrics(out);
     process_metrics(api, out);
     select_jobs(api, out);
 }

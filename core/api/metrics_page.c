@@ -11,7 +11,8 @@ struct metrics_page {
     struct api *api;
     struct http_token token;
     struct job_metrics_place at;
-    uv_idle_t idle; /* runs while the client takes what is sent */
+    const char *route; /* for turn_switch */
+    uv_idle_t idle;    /* runs while the client takes what is sent */
 };
 
 static void on_idle_closed(uv_handle_t *handle)
@@ -35,7 +36,9 @@ static void send_piece(uv_idle_t *idle)
         return;
     }
     buffer_init(&piece, 2 * METRICS_PIECE_MAX);
+    const char *before = turn_switch(page->route);
     bool is_last = metrics_write(page->api, &page->at, &piece);
+    turn_switch(before);
     if (piece.failed == STATUS_OK)
         http_stream_send(server, page->token, buffer_bytes(&piece));
     else
@@ -68,7 +71,7 @@ static void begin(struct api *api, const struct operation *operation, struct job
         answer_problem(api, operation->token, operation->request_id, STATUS_NO_MEMORY, "", NULL);
         return;
     }
-    *page = (struct metrics_page){.api = api, .token = operation->token, .at = at};
+    *page = (struct metrics_page){.api = api, .token = operation->token, .at = at, .route = operation->work};
     (void)uv_idle_init(api->config.loop, &page->idle); /* always 0 */
     page->idle.data = page;
     if (!http_stream_begin(api->server, operation->token, &head, &stream)) {

@@ -28,6 +28,7 @@ struct operation *operation_begin(struct api *api, const struct http_request *re
                                     .step = step,
                                     .data = data,
                                     .discard = discard,
+                                    .work = turn_work(),
                                     .caller = api->caller};
     memcpy(operation->request_id, request->request_id, sizeof operation->request_id);
     request_origin(api, request, &operation->origin);
@@ -58,7 +59,9 @@ void operation_outcome(void *arg, uint64_t token, const struct outcome *outcome)
     const struct outcome revoked = {.status = STATUS_UNAUTHENTICATED,
                                     .message = "the token was revoked, or its session has ended; nothing was changed"};
     const bool is_revoked = outcome->status == STATUS_OK && outcome->result.status == STATUS_UNAUTHENTICATED;
+    const char *before = turn_switch(operation->work);
     operation->step(operation, is_revoked ? &revoked : outcome);
+    turn_switch(before);
 }
 
 uint64_t operation_token(const struct operation *operation)
@@ -166,7 +169,9 @@ static void on_retry_timer(uv_timer_t *timer)
         next = operation->next_retry;
         void (*again)(struct operation *) = operation->again;
         operation->again = NULL;
+        const char *before = turn_switch(operation->work);
         again(operation);
+        turn_switch(before);
     }
 }
 

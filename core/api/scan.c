@@ -18,6 +18,7 @@ struct scan {
     const struct state *state; /* holds a reference */
     struct http_token token;
     char request_id[40];
+    const char *route; /* for turn_switch */
     scan_read read;
     scan_finish finish; /* NULL: the text that `read` wrote is the answer */
     void *data;
@@ -63,6 +64,7 @@ static void on_scanned(uv_work_t *work, int cancelled)
     struct scan *scan = work->data;
     struct api *api = scan->api;
     (void)cancelled; /* nothing cancels it */
+    const char *before = turn_switch(scan->route);
     api->scans_running--;
     cluster_state_release(api->config.cluster, scan->state);
     if (scan->operation != NULL && api->server != NULL)
@@ -76,6 +78,7 @@ static void on_scanned(uv_work_t *work, int cancelled)
     else
         answer_error(api, scan->token, scan->request_id, &scan->err);
     end_scan(scan);
+    turn_switch(before);
     start_next(api);
 }
 
@@ -107,6 +110,7 @@ static void queue_scan(struct api *api, struct scan *scan)
 {
     scan->work.data = scan;
     scan->api = api;
+    scan->route = turn_work();
     buffer_init(&scan->out, API_ANSWER_MAX);
     *api->scans_tail = scan;
     api->scans_tail = &scan->next;

@@ -131,6 +131,10 @@ enum {
     CAPTURED_TOTAL_MAX = 256 << 20, /* output of all attempts in memory; beyond it each keeps only a short end */
     JOB_CACHE_BYTES_MAX = 8 << 20,  /* jobs whose options a node keeps parsed, by the size of their documents */
 
+    /* The event loop (base/turn.h). A longer turn, in processor time, is a stall: runs start noticeably late. */
+    LOOP_STALL_MS = 100,
+    LOOP_STALL_LOG_MS = 10 * 1000, /* between two log lines about stalls */
+
     /* HTTP: what one client can make the server store. */
     HTTP_HEADER_BYTES_MAX = 16 * 1024,
     HTTP_HEADERS_MAX = 100,

@@ -32,6 +32,7 @@
 #include "daemon/shutdown_handover.h"
 #include "daemon/startup_checks.h"
 #include "daemon/store_shrink.h"
+#include "daemon/turn_watch.h"
 #include "daemon/zone_watch.h"
 #include "http/http.h"
 #include "run/crash_notes.h"
@@ -68,6 +69,7 @@ struct node {
     struct zone_watch zone_watch;
     struct job_review job_review;
     struct scheduler_loading scheduler_loading;
+    struct turn_watch turn_watch;
     struct tls_files raft_tls;
     struct tokens *tokens; /* until the API takes ownership */
     struct keyring *keys;  /* of secret variables */
@@ -104,6 +106,7 @@ static void on_cluster_stopped(void *arg)
     service_close(&node->service);
     zone_watch_close(&node->zone_watch);
     job_review_close(&node->job_review);
+    turn_watch_close(&node->turn_watch);
     backup_executor_close();
 }
 
@@ -912,6 +915,7 @@ enum status daemon_run(const struct config *config, const struct config_sources 
         warn_of_open_key(config->cluster_raft.tls_key_file);
     LOG_INFO("chronos started", LOG_STRING("version", CHRONOS_VERSION), LOG_STRING("node_id", config->cluster.node_id),
              LOG_STRING("data_dir", config->cluster.data_dir), LOG_STRING("backend", config->storage.backend));
+    turn_watch_start(&node.turn_watch, &node.loop);
     (void)uv_run(&node.loop, UV_RUN_DEFAULT);
     *ret_end = node.end;
     status = release(&node, err);

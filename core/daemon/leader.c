@@ -5,6 +5,7 @@
 
 #include "base/fatal.h"
 #include "base/logging.h"
+#include "base/turn.h"
 #include "cluster/members.h"
 #include "cluster/node.h"
 #include "secrets/variable.h"
@@ -13,6 +14,7 @@
 static void on_changes(void *arg, const struct state_changes *changes, struct state_position applied)
 {
     struct leader *leader = arg;
+    const char *before = turn_switch("changes of the state");
     bool has_resources = false;
     for (uint32_t i = 0; i < changes->count; i++) {
         has_resources |= changes->items[i].kind == CHANGE_RESOURCE;
@@ -25,6 +27,7 @@ static void on_changes(void *arg, const struct state_changes *changes, struct st
     api_changes(leader->api, changes, applied);
     if (leader->trace != NULL && leader->leads)
         trace_changes(leader->trace, cluster_state(leader->cluster), changes);
+    turn_switch(before);
 }
 
 bool leader_selects_job(void *cluster, uint64_t serial, struct bytes names, struct bytes tags)
@@ -77,6 +80,7 @@ static void on_reload(void *arg)
     struct leader *leader = arg;
     struct state_view view;
     struct error err;
+    const char *before = turn_switch("snapshot of the leader");
     enum status status = state_view_begin(cluster_state(leader->cluster), &view, &err);
     if (status == STATUS_OK) {
         status = scheduler_load(leader->scheduler, &view, &err);
@@ -87,6 +91,7 @@ static void on_reload(void *arg)
     if (status != STATUS_OK)
         fatal("the state that a snapshot brought cannot be read", &err);
     twin_hold_read(&leader->hold);
+    turn_switch(before);
 }
 
 static void on_lead(void *arg, bool leading)
@@ -166,9 +171,11 @@ static int64_t on_run(void *arg, int64_t now)
         scheduler_sweep_soon(leader->scheduler);
     leader->was_disk_low = cluster.disk != DISK_OK;
     int64_t look = follow_clock(leader, &cluster, now);
+    const char *before = turn_switch("scheduler");
     uint32_t count = scheduler_run(leader->scheduler, now, cluster.disk != DISK_CRITICAL, &commands);
     for (uint32_t i = 0; i < count; i++)
         taken = propose(leader, &commands[i]) && taken;
+    turn_switch(before);
     int64_t next = scheduler_next_ms(leader->scheduler);
     if ((!taken || cluster.disk == DISK_CRITICAL) && next < now + REFUSED_RETRY_MS)
         next = now + REFUSED_RETRY_MS; /* no space on the disk: do not retry in a loop */

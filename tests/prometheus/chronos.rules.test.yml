@@ -405,6 +405,18 @@ tests:
           - exp_labels: {severity: warning, job: chronos}
             exp_annotations: {summary: "40 Chronos runs wait for a node that has room and their executor"}
 
+  - name: a loop that stalls again and again, and one that stalls once
+    interval: 30s
+    input_series:
+      - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x80'}
+      - {series: 'chronos_loop_stall_seconds_sum{job="chronos",instance="n1"}', values: '0+1x80'}
+      - {series: 'chronos_loop_stall_seconds_sum{job="chronos",instance="n2"}', values: '0x10 20x70'}
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="ChronosLoopStalls", instance="n1"}', value: 1}
+
   - name: a job that fails, also after another node leads, and one that is not started
     interval: 30s
     input_series:

@@ -1,0 +1,45 @@
+/* Measures the turns of an event loop in processor time of its thread, and tells which work took it. Each thread has
+ * its own figures. Without turn_start the functions measure nothing.
+ *
+ * Reading the processor time is a system call, so it happens at most once a millisecond. A figure may include that
+ * much of the work before. */
+#ifndef CHRONOS_BASE_TURN_H
+#define CHRONOS_BASE_TURN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum {
+    TURN_WORKS_MAX = 256, /* kinds of work with a figure of their own; more than there are routes */
+    TURN_SHOWN_MS = 5,    /* shorter turns get no figure */
+};
+
+struct turn_clock {
+    uint64_t (*monotonic_ns)(void *arg);
+    uint64_t (*processor_ns)(void *arg); /* of the calling thread */
+    void *arg;
+};
+extern const struct turn_clock turn_clock_system;
+
+struct turn_stats {
+    uint64_t stalls, stalls_ns; /* turns of more than LOOP_STALL_MS */
+    uint32_t count;
+    struct turn_time {
+        const char *work;
+        uint64_t ns;
+    } longest[TURN_WORKS_MAX]; /* for each work, the longest turn in which it took the most time */
+};
+
+/* `stats` is borrowed until turn_stop. */
+void turn_start(const struct turn_clock *clock, struct turn_stats *stats);
+void turn_stop(void);
+/* Call it once in each turn. Logs a stall, at most one in LOOP_STALL_LOG_MS. */
+void turn_end(void);
+const struct turn_stats *turn_stats(void);
+
+/* The thread goes on with this work: a route such as "GET /api/v1/jobs", or a part of the node; NULL: other work. The
+ * text must stay valid until turn_stop. Returns the work before, with which the caller goes on afterwards. */
+const char *turn_switch(const char *work);
+const char *turn_work(void); /* for the later steps of a request */
+
+#endif
