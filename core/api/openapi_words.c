@@ -87,14 +87,33 @@ const char *openapi_word_type(uint32_t index, bool *ret_grows)
 static const struct {
     const char *name;
     int64_t value;
-} limits[] = {
-    LIMIT(ATTEMPTS_KEPT),       LIMIT(BACKFILL_PARALLEL_MAX), LIMIT(CALENDAR_DAYS_MAX),   LIMIT(CALENDAR_PERIODS_MAX),
-    LIMIT(CALENDAR_WEEKLY_MAX), LIMIT(DEPENDS_ON_MAX),        LIMIT(IDEMPOTENCY_KEY_MAX), LIMIT(JOB_CALENDARS_MAX),
-    LIMIT(JOB_DESCRIPTION_MAX), LIMIT(JOB_LOCKS_MAX),         LIMIT(JOB_NAME_MAX),        LIMIT(JOB_NOTIFIERS_MAX),
-    LIMIT(JOB_SCHEDULES_MAX),   LIMIT(JOB_SCHEDULE_TEXT_MAX), LIMIT(JOB_TAGS_MAX),        LIMIT(LOCK_CAPACITY_MAX),
-    LIMIT(NODE_ADDRESS_MAX),    LIMIT(NODE_NAME_MAX),         LIMIT(NODE_TAGS_MAX),       LIMIT(PAGE_MAX),
-    LIMIT(PASSWORD_MAX),        LIMIT(PAUSE_JOBS_MAX),        LIMIT(PAUSE_REASON_MAX),    LIMIT(TOKEN_NAME_MAX),
-    LIMIT(UPCOMING_COUNT_MAX)};
+} limits[] = {LIMIT(ATTEMPTS_KEPT),
+              LIMIT(BACKFILL_PARALLEL_MAX),
+              LIMIT(CALENDAR_DAYS_MAX),
+              LIMIT(CALENDAR_PERIODS_MAX),
+              LIMIT(CALENDAR_WEEKLY_MAX),
+              LIMIT(DEPENDS_ON_MAX),
+              LIMIT(IDEMPOTENCY_KEY_MAX),
+              LIMIT(JOB_CALENDARS_MAX),
+              LIMIT(JOB_DESCRIPTION_MAX),
+              LIMIT(JOB_LOCKS_MAX),
+              LIMIT(JOB_NAME_MAX),
+              LIMIT(JOB_NOTIFIERS_MAX),
+              LIMIT(JOBS_MAX),
+              LIMIT(PAUSES_MAX),
+              LIMIT(JOB_SCHEDULES_MAX),
+              LIMIT(JOB_SCHEDULE_TEXT_MAX),
+              LIMIT(JOB_TAGS_MAX),
+              LIMIT(LOCK_CAPACITY_MAX),
+              LIMIT(NODE_ADDRESS_MAX),
+              LIMIT(NODE_NAME_MAX),
+              LIMIT(NODE_TAGS_MAX),
+              LIMIT(PAGE_MAX),
+              LIMIT(PASSWORD_MAX),
+              LIMIT(PAUSE_JOBS_MAX),
+              LIMIT(PAUSE_REASON_MAX),
+              LIMIT(TOKEN_NAME_MAX),
+              LIMIT(UPCOMING_COUNT_MAX)};
 
 bool openapi_limit(struct bytes name, int64_t *ret)
 {
