@@ -16,11 +16,31 @@ static void take_copy(struct sim *sim, struct node *node)
     TRACE(sim, node, "disk is copied at entry %llu", (unsigned long long)log_image_last(&copy->log).index);
 }
 
+static bool is_only_voter(const struct raft_conf *conf, uint64_t id)
+{
+    uint32_t own = 0, others = 0;
+    for (uint32_t i = 0; conf != NULL && i < conf->count; i++)
+        if ((conf->members[i].role & RAFT_VOTER) != 0)
+            *(conf->members[i].id == id ? &own : &others) += 1;
+    return own > 0 && others == 0;
+}
+
+/* Such a node elects itself without a message, so nothing can keep it out of an election. */
+static bool copy_leads_alone(const struct node *node)
+{
+    const struct disk *copy = node->copy;
+    bool is_alone = is_only_voter(copy->machine.conf, node->id);
+    for (uint32_t i = 0; i < copy->log.count; i++)
+        is_alone |= is_only_voter(copy->log.entries[i]->conf, node->id);
+    return is_alone;
+}
+
 static bool may_go_back(struct sim *sim, const struct node *node)
 {
     const struct node *leader = leader_node(sim);
     return leader != NULL && node->disk.hard.term == leader->status.term && node->disk.suspect_until == 0 &&
-           sim->damaged_count + NODES_MAX <= DAMAGED_MAX && cluster_good(sim, node, UINT32_MAX);
+           sim->damaged_count + NODES_MAX <= DAMAGED_MAX && cluster_good(sim, node, UINT32_MAX) &&
+           !copy_leads_alone(node);
 }
 
 static void go_back(struct sim *sim, struct node *node)
