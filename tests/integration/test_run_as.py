@@ -62,6 +62,37 @@ class RunAsCase(TestCase):
         self.problem(answer, 422, "INVALID", why)
 
 
+class TeamUserTest(RunAsCase):
+    def test_every_command_of_a_team_runs_as_its_user(self):
+        node = self.service().start()
+        mine = {"tags": {"team": "web"}}
+        self.assertEqual(node.put("/api/v1/teams/web", {"user": "alice"}).status, 201)
+        editor = {"Authorization": "Bearer " + node.post("/api/v1/tokens", {"name": "web", "role": "editor", **mine}).json["token"]}
+
+        def who(job, **body):
+            return node.ended(node.trigger(job, **body)["id"])["output"].strip()
+
+        node.create(name="plain", schedule="@manually", command="id -un", **mine)
+        node.create(name="own", schedule="@manually", command="id -un", user="bob", **mine)
+        node.create(name="other", schedule="@manually", command="id -un")
+        self.assertEqual([who("plain"), who("own"), who("other")], ["alice", "bob", JOBS.pw_name])
+        self.assertEqual([who(job, config={"user": None}) for job in ("plain", "own")], ["alice", "alice"])
+        tried = node.post("/api/v1/executors/shell/test", {"config": {"command": "id -un"}}, headers=editor)
+        self.assertEqual(tried.json["output"], "alice\n")
+        node.put("/api/v1/notifiers/note", {"executor": "shell", "config": {"command": f"id -un >{self.home}/note"}, **mine})
+        node.post("/api/v1/notifiers/note/test")
+        wait_for(lambda: (self.home / "note").exists() and (self.home / "note").read_text() == "alice\n", "the notifier's command")
+
+        self.assertEqual(node.patch("/api/v1/jobs/other", mine).status, 200)
+        self.assertEqual(who("other"), "alice")
+        node.put("/api/v1/teams/web", {"user": "nobody-else"})
+        run = node.ended(node.trigger("plain")["id"])
+        self.assertEqual(run["status"], "failed")
+        self.assertIn("allowed_users", run["error"])
+        node.delete("/api/v1/teams/web")
+        self.assertEqual(who("plain"), JOBS.pw_name)
+
+
 class UserTest(RunAsCase):
     def expect_users(self, node):
         groups = f"{STAFF} {OTHERS}"

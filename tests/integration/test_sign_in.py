@@ -1,6 +1,7 @@
 # ctest: once
 """People sign in with a password, or with an identity provider (the server `oidc-provider`); each request of a sign-in can reach another
 node of the cluster."""
+import contextlib
 import hashlib
 import http.client
 import http.server
@@ -163,6 +164,90 @@ class Cluster(TestCase):
         (first.work / "chronos.yaml").write_text(first.base + "  users: {eve: {role: root}}\n")
         hang_up(first, "the configuration is not valid any more")
         self.sign_in(first, "bob")
+
+    def refused_everywhere(self, headers):
+        for node in self.nodes:
+            wait_for(lambda: node.get(SESSION, headers=headers).status == 401, "the end of the session on each node")
+
+    def sessions(self):
+        return self.nodes[0].get("/api/v1/sessions?consistent=true").json["sessions"]
+
+    def test_sessions_of_a_removed_person_do_not_come_back(self):
+        everybody, without_ana = "  users:\n" + "".join(self.users.values()), "  users:\n" + self.users["bob"]
+        self.configure(everybody)
+        follower = next(n for n in self.nodes if not n.status()["is_leader"])
+        bob = bearer(self.sign_in(follower, "bob")["token"])
+
+        def reload(text):
+            (follower.work / "chronos.yaml").write_text(follower.base + text)
+            hang_up(follower)
+
+        def restart(text):
+            follower.stop()
+            follower.config = follower.base + text
+            follower.start()
+
+        for change in (reload, restart):
+            ana = bearer(self.sign_in(follower, "ana")["token"])
+            change(without_ana)
+            if change is reload:  # the line comes back before the cluster has deleted the session
+                change(everybody)
+            self.refused_everywhere(ana)
+            reload(everybody)
+            self.assertEqual([n.get(SESSION, headers=who).status for who in (ana, bob) for n in self.nodes], [401] * 3 + [200] * 3)
+            self.assertNotIn("ana", [s["name"] for s in self.sessions()])
+
+    def test_an_administrator_ends_sessions(self):
+        first = self.nodes[0]
+        self.configure("  users:\n" + "".join(self.users.values()))
+
+        def ctl(*words):
+            return subprocess.run([CTL, "--server", f"127.0.0.1:{first.port}", *words], capture_output=True, text=True, timeout=DEADLINE_S,
+                                  env={"PATH": os.environ["PATH"], "CHRONOS_TOKEN": ROOT_TOKEN, **SANITIZERS})
+
+        tokens = [self.sign_in(first, name)["token"] for name in ("ana", "ana", "bob", "bob")]
+        ids = [hashlib.sha256(token.encode()).hexdigest() for token in tokens]
+        listed = {s["id"]: s for s in self.sessions()}
+        self.assertEqual([(listed[i]["name"], listed[i]["state"]) for i in ids], [("ana", "valid")] * 2 + [("bob", "valid")] * 2)
+        self.assertNotIn("mark", listed[ids[0]])
+        self.problem(first.get("/api/v1/sessions", headers=bearer(tokens[0])), 403, "FORBIDDEN")
+        self.problem(first.delete(f"/api/v1/sessions/{ids[2]}", headers=bearer(tokens[0])), 403, "FORBIDDEN")
+        self.assertRegex(ctl("session", "list").stdout, rf"{ids[2][:12]} +bob +password +valid")
+        self.assertRegex(ctl("session", "end", "ana", ids[2][:12]).stdout, r"ana: \d+ sessions ended\n\w+: 1 session ended\n")
+        for token in tokens[:3]:
+            self.refused_everywhere(bearer(token))
+        self.assertEqual(first.get(SESSION, headers=bearer(tokens[3])).status, 200)
+        self.assertIn('no session has the name or id "ana"', ctl("session", "end", "ana").stderr)
+        entry = first.get("/api/v1/audit?action=session.delete").json["entries"][0]
+        self.assertEqual((entry["principal"], entry["before"]["name"]), ("root", "bob"))
+
+    def test_what_is_revoked_writes_on_no_node(self):
+        """The follower stands still during the revocation, and finds the request beside it."""
+        self.configure("  users:\n" + "".join(self.users.values()))
+        leader = next(n for n in self.nodes if n.status()["is_leader"])
+        follower = next(n for n in self.nodes if n is not leader)
+        writes = [("/api/v1/jobs", {"name": "late", "schedule": "@manually", "command": "true"}), ("/api/v1/pauses", {}),
+                  ("/api/v1/executors/shell/test", {"config": {"command": "true"}})]
+        for number, (path, body) in enumerate(writes * 4):
+            if number % 2:
+                token = self.sign_in(leader, "ana")["token"]
+                revoke = f"/api/v1/sessions/{hashlib.sha256(token.encode()).hexdigest()}"
+            else:
+                token = leader.post("/api/v1/tokens", {"name": f"t{number}", "role": "editor"}).json["token"]
+                revoke = f"/api/v1/tokens/t{number}"
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", follower.port, timeout=DEADLINE_S)) as connection:
+                connection.request("GET", SESSION, headers=bearer(token))
+                self.assertIn(b'"editor"', connection.getresponse().read())
+                follower.process.send_signal(signal.SIGSTOP)
+                try:
+                    self.assertEqual(leader.delete(revoke).status, 204)
+                    connection.request("POST", path, json.dumps(body), {**bearer(token), "Content-Type": "application/json"})
+                finally:
+                    follower.process.send_signal(signal.SIGCONT)
+                answer = connection.getresponse()
+                self.assertIn(answer.status, (401, 429), (path, answer.read()))  # 429: too many wrong tokens
+        self.assertEqual(leader.get("/api/v1/jobs/late").status, 404)
+        self.assertEqual(leader.get("/api/v1/pauses").json["pauses"], [])
 
     def provider_lines(self, port, roles="{ops: editor, staff: viewer}"):
         return ("  users:\n" + self.users["bob"] + f"  oidc:\n    issuer: http://127.0.0.1:{port}\n    client_id: chronos\n"
