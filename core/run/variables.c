@@ -103,3 +103,10 @@ struct plugin_secret_resolver variables_resolver(struct variables *variables)
 {
     return (struct plugin_secret_resolver){.resolve = resolve, .arg = variables};
 }
+
+bool variables_is_secret(const struct variables *variables, const char *name)
+{
+    struct variable variable;
+    struct error ignored; /* the resolver reports it */
+    return variable_look(name, find_row(variables->rows, name), &variable, &ignored) != STATUS_OK || variable.is_secret;
+}

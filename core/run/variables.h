@@ -21,5 +21,6 @@ struct variables {
     const struct keyring *keys;
 };
 struct plugin_secret_resolver variables_resolver(struct variables *variables); /* borrows it */
+bool variables_is_secret(const struct variables *variables, const char *name); /* also true if it cannot be read */
 
 #endif
