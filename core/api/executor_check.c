@@ -28,12 +28,14 @@ static void run_checks(uv_work_t *work)
 
 static void end_check(struct api *api, struct check *check)
 {
+    const char *before = turn_switch(check->operation->work);
     if (api->server != NULL)
         check->answered(check->operation, check->status, &check->err);
     else /* closed in the meantime: nobody waits for the answer */
         operation_end(check->operation);
     plugin_params_deinit(&check->params);
     free(check);
+    turn_switch(before);
 }
 
 static void on_checked(uv_work_t *work, int cancelled);
