@@ -1,4 +1,5 @@
 /* team list and set. resources.c has get and delete. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/json.h"
@@ -45,14 +46,18 @@ int run_team_list(struct invocation *invocation)
 
 /* --- set --- */
 
-/* The flag is the member's name with "-". "none" removes the member. The server checks the values. */
-static bool put_text(const struct arguments *arguments, const char *flag, const char *member, cJSON *team)
+/* "none" removes the member. The server checks the values. */
+static bool put_value(const struct arguments *arguments, const char *flag, const char *member, cJSON *team)
 {
     const char *text = arguments_text(arguments, flag);
     if (text == NULL)
         return true;
     cJSON_DeleteItemFromObjectCaseSensitive(team, member);
-    return text[0] == '\0' || strcmp(text, "none") == 0 || cJSON_AddStringToObject(team, member, text) != NULL;
+    if (text[0] == '\0' || strcmp(text, "none") == 0)
+        return true;
+    if (strncmp(flag, "max-", strlen("max-")) == 0 && text[strspn(text, "0123456789")] == '\0')
+        return cJSON_AddNumberToObject(team, member, strtod(text, NULL)) != NULL;
+    return cJSON_AddStringToObject(team, member, text) != NULL;
 }
 
 static enum status put_tags(const struct arguments *arguments, const char *flag, const char *member, cJSON *team,
@@ -76,7 +81,7 @@ static enum status fill(const struct arguments *arguments, cJSON *team, struct e
                                            {"user", "user"}};
     bool done = team != NULL;
     for (size_t i = 0; i < sizeof texts / sizeof *texts && done; i++)
-        done = put_text(arguments, texts[i][0], texts[i][1], team);
+        done = put_value(arguments, texts[i][0], texts[i][1], team);
     if (!done)
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
     enum status status = put_tags(arguments, "tag", "tags", team, err);

@@ -107,7 +107,7 @@ class Teams(CtlCase):
         self.team("web", max_jobs=24)
         lines = "".join(json.dumps(job(f"line-{i}")) + "\n" for i in range(30))
         self.node.post(JOBS + ":import", lines, headers={"Content-Type": "application/x-ndjson"})
-        self.assertEqual(len(self.node.get(JOBS + "?tag=team=web").json["jobs"]), 24)
+        self.assertEqual(len(self.node.get(JOBS + "?tag.team=web").json["jobs"]), 24)
 
     def test_min_interval(self):
         self.node.create(**job("before", "@every 1h", enabled=False))
