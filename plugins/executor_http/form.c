@@ -140,7 +140,9 @@ static bool find_link(const struct chronos_run *run, struct event *ret)
 
 /* ---- Slack: https://docs.slack.dev/reference/block-kit/blocks ---- */
 
-#define SLACK_SECTION ",{\"type\":\"section\",\"text\":{\"type\":\"mrkdwn\",\"verbatim\":true,\"text\":\""
+/* In mrkdwn, signs such as * and _ in a job's error would format it, and nothing escapes them. */
+#define SLACK_SECTION ",{\"type\":\"section\",\"text\":{\"type\":\"plain_text\",\"emoji\":false,\"text\":\""
+#define SLACK_LINK ",{\"type\":\"section\",\"text\":{\"type\":\"mrkdwn\",\"verbatim\":true,\"text\":\"<"
 
 /* Slack reads <!channel> and <URL|text> in what a job's error may contain. */
 static const char *slack_escape(char c)
@@ -182,13 +184,13 @@ static size_t section_size(const char *text)
     return size > 0 ? size : cut(text, SLACK_SECTION_MAX / sizeof("&amp;"));
 }
 
-/* A verbatim section shows a URL of its text without a link. */
+/* Plain text shows a URL without a link. */
 static void write_slack_link(FILE *out, const struct chronos_run *run)
 {
     struct event event;
 
     if (find_link(run, &event)) {
-        (void)fputs(SLACK_SECTION "<", out);
+        (void)fputs(SLACK_LINK, out);
         put_slack(out, value_of(&event, "url"), strlen(value_of(&event, "url")));
         (void)fputs("|Open ", out);
         put_slack(out, value_of(&event, "job"), strlen(value_of(&event, "job")));
@@ -198,7 +200,7 @@ static void write_slack_link(FILE *out, const struct chronos_run *run)
 
 static void write_slack(FILE *out, const struct chronos_run *run, const char *subject, const char *text)
 {
-    (void)fputs("{\"text\":\"", out);
+    (void)fputs("{\"mrkdwn\":false,\"text\":\"", out);
     put_slack(out, subject, strlen(subject));
     (void)fputs("\",\"blocks\":[{\"type\":\"header\",\"text\":{\"type\":\"plain_text\",\"emoji\":false,\"text\":\"",
                 out);

@@ -115,7 +115,7 @@ static void check_slack(const struct sent *sent)
         const char *shown = text(member(block, "text"), "text");
         bool is_header = block == blocks->child;
         assert_string_equal(text(block, "type"), is_header ? "header" : "section");
-        assert_string_equal(text(member(block, "text"), "type"), is_header ? "plain_text" : "mrkdwn");
+        assert_string_equal(text(member(block, "text"), "type"), "plain_text");
         assert_in_range(strlen(shown), 1, is_header ? 150 : 3000);
         assert_true(is_header || strpbrk(shown, "<>") == NULL);
     }
