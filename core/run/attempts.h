@@ -51,6 +51,7 @@ struct attempt {
     int64_t timeout_ms;            /* 0: none */
     bool outlives_lease;           /* it continues if the node loses its lease */
     uint32_t places;               /* see chronos_run */
+    bool has_teams;                /* the cluster has any */
     /* It went on while this node's process was away (reattach.h). */
     bool is_found;
     struct buffer found; /* data of the plugin, with its version */
