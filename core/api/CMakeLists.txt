@@ -5,7 +5,7 @@ add_custom_command(OUTPUT ${OPENAPI_SOURCE}
   DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/openapi.yaml ${PROJECT_SOURCE_DIR}/core/config/embed.cmake
   COMMENT "Embedding core/api/openapi.yaml" VERBATIM)
 chronos_module(api
-  SOURCES api.c confirm.c routes.c bearer.c guard.c query.c page.c problem.c answer.c operation.c idempotency.c scan.c executor_check.c
+  SOURCES api.c confirm.c routes.c bearer.c guard.c query.c page.c problem.c answer.c operation.c idempotency.c scan.c scan_slices.c executor_check.c
     openapi.c openapi_text.c openapi_type.c openapi_example.c openapi_options.c openapi_status.c openapi_words.c ${OPENAPI_SOURCE}
     web_page.c health.c debug.c ping.c cluster.c cluster_warnings.c cluster_nodes.c cluster_snapshot.c cluster_snapshot_file.c metrics.c metrics_page.c job_metrics.c executors.c executor_try.c quarantine.c schedules.c
     audit.c audit_action.c audit_entry.c request_origin.c refusals.c

@@ -80,6 +80,7 @@ void api_changes(void *arg, const struct state_changes *changes, struct state_po
 {
     struct api *api = arg;
     bool has_resources = false; /* tokens are among them */
+    const struct turn_slice slice = turn_slice_begin();
     api->applied_index = applied.index;
     for (uint32_t i = 0; i < changes->count; i++) {
         const struct state_change *change = &changes->items[i];
@@ -89,7 +90,7 @@ void api_changes(void *arg, const struct state_changes *changes, struct state_po
             job_order_forget(api->job_order);
             load_jobs(api);
         }
-        job_order_change(api->job_order, change);
+        job_order_change(api->job_order, change, slice);
         job_catalog_change(api->job_catalog, change);
         team_census_change(api->team_census, change);
         if (change->kind == CHANGE_CLOSED)
@@ -486,6 +487,9 @@ enum status api_new(const struct api_config *config, struct api **ret, struct er
     (void)uv_timer_init(config->loop, &api->retry_timer); /* cannot fail */
     api->retry_timer.data = api;
     uv_unref((uv_handle_t *)&api->retry_timer);
+    (void)uv_idle_init(config->loop, &api->yield_idle); /* cannot fail */
+    api->yield_idle.data = api;
+    api->yielded_tail = &api->yielded;
     checks_init(api);
     *ret = api;
     return STATUS_OK;
@@ -528,6 +532,8 @@ void api_close(struct api *api)
     api->server = NULL;
     if (!uv_is_closing((uv_handle_t *)&api->retry_timer))
         uv_close((uv_handle_t *)&api->retry_timer, on_timer_closed);
+    if (!uv_is_closing((uv_handle_t *)&api->yield_idle))
+        uv_close((uv_handle_t *)&api->yield_idle, NULL);
     events_close(api->events);
     followers_close(api->followers);
     job_order_close(api->job_order);

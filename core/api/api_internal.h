@@ -119,6 +119,8 @@ must_use enum status operation_propose(struct operation *operation, enum proposa
 void operation_outcome(void *arg, uint64_t token, const struct outcome *outcome);
 /* Calls `again` after the next batch was applied, or after a second: a decision about the job came first. */
 void operation_retry_later(struct operation *operation, void (*again)(struct operation *operation));
+/* Calls `again` in a later turn of the loop, after the others that have yielded: for work in slices (base/turn.h). */
+void operation_yield(struct operation *operation, void (*again)(struct operation *operation));
 /* False: it does not wait, or is about to be called. */
 bool operation_retry_cancel(struct operation *operation);
 void operations_retry(struct api *api); /* call it after a batch was applied */
@@ -177,6 +179,12 @@ void scan_start(struct api *api, const struct http_request *request, scan_read r
  * it for data that only the loop may read, such as the scheduler's. */
 typedef void (*scan_finish)(struct api *api, void *data, struct bytes read, struct buffer *out);
 void scan_start_finish(struct api *api, const struct http_request *request, scan_read read, scan_finish finish,
+                       void *data, void (*discard)(void *data));
+
+/* The same for a `finish` whose work grows with the answer (scan_slices.c). False: its slice is over, and it goes on in
+ * a later turn. */
+typedef bool (*scan_slice)(struct api *api, void *data, struct bytes read, struct buffer *out, struct turn_slice slice);
+void scan_start_slices(struct api *api, const struct http_request *request, scan_read read, scan_slice finish,
                        void *data, void (*discard)(void *data));
 
 /* As scan_start, for an operation that goes on afterwards: `read` gets its data, and `done` runs on the loop. */
@@ -508,6 +516,8 @@ struct api {
     struct operation *retries; /* operations that wait to be called again */
     uint64_t edits_bytes;      /* bytes of the bodies of all running edits */
     uv_timer_t retry_timer;
+    struct operation *yielded, **yielded_tail; /* of operation_yield */
+    uv_idle_t yield_idle;
     bool timer_closed;
     uint32_t scans_running;
     struct scan *scans_queued, **scans_tail;

@@ -16,6 +16,7 @@ struct item {
 };
 
 struct overview {
+    uint32_t finished_count; /* of `items` */
     struct attention_scan scan;
     uint32_t limit, count;
     struct item *items;
@@ -76,19 +77,23 @@ static void append_next_run(const struct api *api, uint64_t serial, struct buffe
     }
 }
 
-static void finish_attention(struct api *api, void *data, struct bytes read, struct buffer *out)
+static bool finish_attention(struct api *api, void *data, struct bytes read, struct buffer *out,
+                             struct turn_slice slice)
 {
-    const struct overview *overview = data;
-    const char *separator = "";
-    buffer_append_string(out, "{\"attention\":[");
-    for (uint32_t i = 0; i < overview->count; i++) {
-        const struct item *item = &overview->items[i];
+    static const char head[] = "{\"attention\":[";
+    struct overview *overview = data;
+    if (overview->finished_count == 0)
+        buffer_append_string(out, head);
+    while (overview->finished_count < overview->count) {
+        const struct item *item = &overview->items[overview->finished_count++];
         if (!item->attention.is_needed)
             continue;
-        buffer_append_string(out, separator);
+        if (out->size > sizeof head)
+            buffer_append_char(out, ',');
         buffer_append(out, (const char *)read.data + item->begin, item->end - item->begin);
         append_next_run(api, item->serial, out);
-        separator = ",";
+        if (turn_slice_is_over(slice))
+            return false;
     }
     buffer_append_string(out, "],\"notifiers\":");
     buffer_append(out, (const char *)read.data + overview->notifiers_begin, read.size - overview->notifiers_begin);
@@ -97,6 +102,7 @@ static void finish_attention(struct api *api, void *data, struct bytes read, str
                    (unsigned long long)overview->scan.counts.running, overview->scan.counts.attention);
     attention_scan_append_health(&overview->scan, out);
     buffer_append_string(out, "}}");
+    return true;
 }
 
 void handle_attention(void *arg, const struct http_request *request, const struct route_match *match)
@@ -114,7 +120,7 @@ void handle_attention(void *arg, const struct http_request *request, const struc
         status = error_set(&err, STATUS_NO_MEMORY, "out of memory");
     if (status == STATUS_OK) {
         overview->limit = (uint32_t)limit;
-        scan_start_finish(api, request, read_attention, finish_attention, overview, discard);
+        scan_start_slices(api, request, read_attention, finish_attention, overview, discard);
         return;
     }
     if (overview != NULL)

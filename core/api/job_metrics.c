@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/turn.h"
 #include "base/codec.h"
 
 struct figures {
@@ -510,7 +511,7 @@ static void write_sample(const struct family *family, const char *job, int64_t v
     buffer_append_char(out, '\n');
 }
 
-/* False: `out` is full. */
+/* False: `out` is full, or the slice is over. */
 static bool write_family(const struct job_metrics *metrics, struct scheduler *scheduler, struct job_metrics_place *at,
                          size_t size_max, struct buffer *out)
 {
@@ -518,10 +519,11 @@ static bool write_family(const struct job_metrics *metrics, struct scheduler *sc
     int64_t value;
     if (at->serial == 0)
         metrics_head(out, family->name, "gauge", family->help);
-    for (uint32_t i = place_of(metrics, at->serial); i < metrics->count; i++) {
+    const struct turn_slice slice = turn_slice_begin();
+    for (uint32_t first = place_of(metrics, at->serial), i = first; i < metrics->count; i++) {
         const struct figures *job = metrics->items[i];
         at->serial = job->serial;
-        if (out->size >= size_max)
+        if (out->size >= size_max || (i > first && turn_slice_is_over(slice)))
             return false;
         if (family->read(job, scheduler, &value))
             write_sample(family, job->name, value, out);
@@ -544,12 +546,13 @@ bool job_metrics_write_health(const struct job_metrics *metrics, const struct he
 {
     if (at->serial == 0)
         metrics_head(out, "chronos_job_health", "gauge", "1, with the job's health in the label.");
-    for (uint32_t i = place_of(metrics, at->serial); i < metrics->count; i++) {
+    const struct turn_slice slice = turn_slice_begin();
+    for (uint32_t first = place_of(metrics, at->serial), i = first; i < metrics->count; i++) {
         const struct figures *job = metrics->items[i];
         struct job_health health;
         struct error ignored; /* the job was just deleted, or other reads report the damage */
         at->serial = job->serial;
-        if (out->size >= size_max)
+        if (out->size >= size_max || (i > first && turn_slice_is_over(slice)))
             return false;
         if (job_health_read(reader, view, job->serial, &health, &ignored) == STATUS_OK)
             buffer_appendf(out, "chronos_job_health{job=\"%s\",job_name=\"%s\",health=\"%s\"} 1\n", job->name,

@@ -7,7 +7,6 @@
 #include "api/run_member.h"
 
 enum {
-    STEP_JOBS = 2000, /* some milliseconds of work */
     STEP_PAUSE_MS = 1,
     SEARCH_JOBS = 1000,
 };
@@ -18,6 +17,7 @@ struct place {
     int64_t last_ms, next_ms; /* last_ms 0: no run; next_ms INT64_MAX: none */
     uint16_t node;            /* as in struct job_entry */
     uint8_t status;
+    bool is_stale; /* next_ms waits for the timer */
 };
 
 struct job_order {
@@ -31,7 +31,8 @@ struct job_order {
     /* The pass over all jobs that builds it, and that follows a change of pauses or calendars. */
     uv_timer_t timer;
     bool is_closed;
-    uint64_t pass_at; /* serial; 0: no pass is going on */
+    struct order stale; /* serials of the places with is_stale */
+    uint64_t pass_at;   /* serial; 0: no pass is going on */
     /* Only the texts of runs name the nodes from before the start: they are searched on the thread pool. */
     bool are_nodes_ready, is_searching;
     uint32_t generation;
@@ -101,6 +102,9 @@ static void follow_last(struct job_order *order, struct place *place, const stru
 static void follow_next(struct job_order *order, struct place *place)
 {
     int64_t next_ms;
+    if (place->is_stale)
+        order_remove(&order->stale, (struct order_item){0, place->serial});
+    place->is_stale = false;
     if (!scheduler_job_next(order->api->config.scheduler, place->serial, &next_ms))
         next_ms = INT64_MAX;
     if (next_ms == place->next_ms)
@@ -131,7 +135,20 @@ static struct place *add_place(struct job_order *order, uint64_t serial)
     return NULL;
 }
 
-static void follow_job(struct job_order *order, const struct job_entry *entry)
+static void on_timer(uv_timer_t *timer);
+
+static void follow_next_later(struct job_order *order, struct place *place)
+{
+    if (place->is_stale || order->is_closed)
+        return;
+    place->is_stale = true;
+    add_to(order, &order->stale, (struct order_item){0, place->serial});
+    if (!uv_is_active((uv_handle_t *)&order->timer))
+        (void)uv_timer_start(&order->timer, on_timer, STEP_PAUSE_MS, 0); /* fails only for a closed handle */
+}
+
+/* The search for a next run may take milliseconds. */
+static void follow_job(struct job_order *order, const struct job_entry *entry, bool has_time)
 {
     struct place *place = place_of(order, entry->serial);
     if (place == NULL)
@@ -139,12 +156,17 @@ static void follow_job(struct job_order *order, const struct job_entry *entry)
     if (place == NULL)
         return;
     follow_last(order, place, entry);
-    follow_next(order, place);
+    if (has_time)
+        follow_next(order, place);
+    else
+        follow_next_later(order, place);
 }
 
 static void remove_place(struct job_order *order, struct place *place)
 {
     leave_last(order, place);
+    if (place->is_stale)
+        order_remove(&order->stale, (struct order_item){0, place->serial});
     order_remove(&order->by_next, next_item(place));
     (void)map_remove(&order->places, &place->serial, sizeof place->serial); /* this one */
     free(place);
@@ -163,14 +185,13 @@ static void drop_all(struct job_order *order)
     for (uint16_t i = 0; i < order->node_count; i++)
         order_deinit(&order->by_node[i]);
     order_deinit(&order->by_next);
+    order_deinit(&order->stale);
     order->is_ready = order->are_nodes_ready = order->has_failed = false;
     order->pass_at = 0;
     order->generation++;
 }
 
 /* --- the pass over all jobs --- */
-
-static void on_timer(uv_timer_t *timer);
 
 static void begin_pass(struct job_order *order)
 {
@@ -180,27 +201,43 @@ static void begin_pass(struct job_order *order)
     (void)uv_timer_start(&order->timer, on_timer, 0, 0); /* fails only for a closed handle */
 }
 
+static void follow_stale(struct job_order *order, struct turn_slice slice)
+{
+    const struct order_item *item;
+    while (!turn_slice_is_over(slice) &&
+           (item = order_at(&order->stale, order_find(&order->stale, JOB_ORDER_BEGIN))) != NULL)
+        follow_next(order, place_of(order, item->number));
+}
+
+static void go_on_passing(struct job_order *order, struct turn_slice slice)
+{
+    const struct job_index *jobs = &order->api->jobs;
+    const struct job_entry *entry;
+    uint32_t cursor = job_index_cursor(jobs, order->pass_at);
+    while ((entry = job_index_next(jobs, &cursor)) != NULL) {
+        follow_job(order, entry, true);
+        order->pass_at = entry->serial + 1;
+        if (turn_slice_is_over(slice))
+            return;
+    }
+    order->pass_at = 0;
+    order->is_ready = true;
+    operations_retry(order->api); /* requests wait for it */
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct job_order *order = timer->data;
-    const struct job_index *jobs = &order->api->jobs;
-    const struct job_entry *entry = NULL;
-    uint32_t cursor = job_index_cursor(jobs, order->pass_at);
-    if (order->pass_at == 0)
-        return; /* it was forgotten in the meantime */
-    for (uint32_t i = 0; i < STEP_JOBS && (entry = job_index_next(jobs, &cursor)) != NULL; i++) {
-        follow_job(order, entry);
-        order->pass_at = entry->serial + 1;
-    }
-    if (order->has_failed) {
+    const char *before = turn_switch("order of jobs");
+    const struct turn_slice slice = turn_slice_begin();
+    follow_stale(order, slice);
+    if (order->pass_at != 0)
+        go_on_passing(order, slice);
+    if (order->has_failed)
         drop_all(order); /* the next request tries again */
-    } else if (entry != NULL) {
+    else if (order->pass_at != 0 || order->stale.count > 0)
         (void)uv_timer_start(&order->timer, on_timer, STEP_PAUSE_MS, 0); /* see above */
-    } else {
-        order->pass_at = 0;
-        order->is_ready = true;
-        operations_retry(order->api); /* requests wait for it */
-    }
+    turn_switch(before);
 }
 
 /* --- nodes of the last runs --- */
@@ -326,7 +363,7 @@ static void follow_resource(struct job_order *order, struct bytes change)
         begin_pass(order);
 }
 
-void job_order_change(struct job_order *order, const struct state_change *change)
+void job_order_change(struct job_order *order, const struct state_change *change, struct turn_slice slice)
 {
     const struct job_entry *entry;
     struct place *place;
@@ -338,7 +375,7 @@ void job_order_change(struct job_order *order, const struct state_change *change
     case CHANGE_CLOSED:
         entry = job_index_find(&order->api->jobs, change->serial);
         if (entry != NULL && (order->is_ready || entry->serial < order->pass_at))
-            follow_job(order, entry);
+            follow_job(order, entry, !turn_slice_is_over(slice));
         break;
     case CHANGE_JOB_DELETED:
         place = place_of(order, change->serial);

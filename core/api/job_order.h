@@ -5,6 +5,7 @@
 #define CHRONOS_API_JOB_ORDER_H
 
 #include "base/order.h"
+#include "base/turn.h"
 #include "state/state.h"
 
 struct api;
@@ -14,7 +15,8 @@ struct job_order *job_order_new(struct api *api); /* NULL: no memory */
 void job_order_close(struct job_order *order);    /* call it with api_close; accepts NULL */
 void job_order_free(struct job_order *order);     /* accepts NULL */
 /* Call it after the scheduler and the index of jobs have followed the change. */
-void job_order_change(struct job_order *order, const struct state_change *change);
+/* When the slice of this batch of changes is over, next runs follow in later turns. */
+void job_order_change(struct job_order *order, const struct state_change *change, struct turn_slice slice);
 void job_order_forget(struct job_order *order); /* the whole state was replaced */
 
 /* False: the orders are being made, which this call begins. `with_nodes`: for a query with a node. */

@@ -174,7 +174,8 @@ void schedule_write_next(struct json_writer *w, const char *key, const struct sc
     int64_t instants[UPCOMING_COUNT_MAX];
     uint32_t found = 0;
     count = count < UPCOMING_COUNT_MAX ? count : UPCOMING_COUNT_MAX;
-    for (int64_t at = from_ms; (int64_t)found < count && schedule_next(schedule, at, &at);)
+    struct schedule_cursor cursor = schedule_cursor_of(schedule);
+    for (int64_t at = from_ms; (int64_t)found < count && schedule_cursor_next(&cursor, at, &at);)
         instants[found++] = at;
     schedule_write_times(w, key, schedule, instants, found);
 }

@@ -16,6 +16,8 @@ enum {
     BLANK_MAX = 10000,    /* blank lines in one turn of the loop */
     PING_URL_SIZE = 80,   /* the end of a ping_url, with the key */
     UNSENT_MAX = 1 << 20, /* bytes of results; beyond it the import waits for the client */
+    /* Bytes of the lines that run, after which no further one begins: one turn may have to finish all of them. */
+    RUNNING_BYTES_MAX = 32 * 1024,
     RESULTS_MAX = AT_ONCE * 128 * 1024,
 };
 
@@ -65,7 +67,9 @@ struct import {
     uint32_t number;
     struct import_order order;
     struct running running[AT_ONCE];
-    uint32_t running_count;
+    uint32_t running_count, nameless_count;
+    size_t running_bytes;
+    uint32_t place;        /* of `running`, where the next slice goes on */
     struct buffer results; /* not sent yet */
 };
 
@@ -73,7 +77,8 @@ struct imports {
     struct api *api;
     struct import *first;
     uint32_t count;
-    uv_timer_t timer;
+    struct import *turn; /* it gets the next slice; NULL: the first one */
+    uv_idle_t idle;      /* a timer of 0 ms would run again within the same turn of the loop */
     bool is_closed;
 };
 
@@ -91,6 +96,8 @@ static void end_import(struct import *import)
         all->first = import->next;
     if (import->next != NULL)
         import->next->previous = import->previous;
+    if (all->turn == import)
+        all->turn = import->next;
     all->count--;
     import_order_deinit(&import->order);
     buffer_deinit(&import->text);
@@ -146,6 +153,8 @@ static void write_result(struct running *running, const char *result, struct byt
     buffer_append_char(&import->results, '\n');
     running->step = STEP_NONE;
     import->running_count--;
+    import->running_bytes -= running->line.size;
+    import->nameless_count += running->name[0] == '\0' && problem.size > 0;
 }
 
 static void write_done(struct running *running, const char *result)
@@ -278,6 +287,7 @@ static void take_line(struct import *import, struct running *running, struct imp
     if (line.node != NULL || parents == NULL || running->name[0] == '\0') {
         running->step = STEP_BEGIN;
         import->running_count++;
+        import->running_bytes += line.size;
     } else if (!import_order_hold(&import->order, line, running->name, parents)) {
         end_without_memory(import);
     }
@@ -406,6 +416,34 @@ static bool has_more(const struct import *import)
     return import->at < import->text.size || import->order.taken < import->order.count;
 }
 
+static bool takes_lines(const struct import *import)
+{
+    return import->running_bytes < RUNNING_BYTES_MAX && import->nameless_count < IMPORT_NAMELESS_MAX;
+}
+
+/* One result for all lines that are left. */
+static void refuse_rest(struct import *import)
+{
+    struct json_writer w = json_writer_on(&import->results);
+    struct buffer problem;
+    char detail[160];
+    (void)snprintf(detail, sizeof detail,
+                   "%d lines were no jobs with a name, so the import ends here; send one job a line",
+                   IMPORT_NAMELESS_MAX);
+    buffer_init(&problem, 1024);
+    problem_write(&problem, STATUS_MALFORMED, status_http(STATUS_MALFORMED), detail, import->request_id, NULL);
+    json_object_begin(&w);
+    json_member_int(&w, "line", import->number + 1);
+    json_member_string(&w, "result", "failed");
+    json_key(&w, "problem");
+    json_raw(&w, problem.failed == STATUS_OK ? problem.data : "{}", problem.failed == STATUS_OK ? problem.size : 2);
+    json_object_end(&w);
+    buffer_append_char(&import->results, '\n');
+    buffer_deinit(&problem);
+    import->at = import->text.size;
+    import->order.taken = import->order.count;
+}
+
 /* No request runs. */
 static void go_on_idle(struct import *import)
 {
@@ -415,8 +453,10 @@ static void go_on_idle(struct import *import)
             end_import(import);
         return;
     }
-    if (import->at == import->text.size && !import->order.is_sorted &&
-        !import_order_prepare(&import->order, cluster_state(api->config.cluster)))
+    if (!takes_lines(import))
+        refuse_rest(import);
+    else if (import->at == import->text.size && !import->order.is_sorted &&
+             !import_order_prepare(&import->order, cluster_state(api->config.cluster)))
         end_without_memory(import);
     arm(import->all);
 }
@@ -432,20 +472,14 @@ static bool send_results(struct import *import)
     return http_stream_unsent(server, import->token) <= UNSENT_MAX;
 }
 
-static void go_on(struct import *import)
+/* False: the slice is over. */
+static bool serve_places(struct import *import, struct turn_slice slice)
 {
-    struct api *api = import->all->api;
     uint32_t blank = 0;
-    if (import->results.failed != STATUS_OK || !bearer_holds(api, &import->bearer, &import->caller.scope)) {
-        http_stream_cut(api->server, import->token); /* on_closed follows */
-        return;
-    }
-    if (!send_results(import))
-        return;
     for (uint32_t i = 0; i < AT_ONCE; i++) {
-        struct running *running = &import->running[i];
+        struct running *running = &import->running[import->place++ % AT_ONCE];
         struct import_line line;
-        if (running->step == STEP_NONE && next_line(import, &blank, &line))
+        if (running->step == STEP_NONE && takes_lines(import) && next_line(import, &blank, &line))
             take_line(import, running, line);
         if (running->step == STEP_BEGIN) {
             begin_line(running);
@@ -453,21 +487,43 @@ static void go_on(struct import *import)
             running->step = STEP_REPLACE;
             send_request(running);
         }
+        if (turn_slice_is_over(slice))
+            return false;
     }
-    if (import->results.size > 0 || import->results.failed != STATUS_OK)
+    return true;
+}
+
+static void go_on(struct import *import, struct turn_slice slice)
+{
+    struct api *api = import->all->api;
+    if (import->results.failed != STATUS_OK || !bearer_holds(api, &import->bearer, &import->caller.scope)) {
+        http_stream_cut(api->server, import->token); /* on_closed follows */
+        return;
+    }
+    if (!send_results(import))
+        return;
+    if (!serve_places(import, slice) || import->results.size > 0 || import->results.failed != STATUS_OK)
         arm(import->all);
     else if (import->running_count == 0)
         go_on_idle(import);
 }
 
-static void on_timer(uv_timer_t *timer)
+/* The imports take turns, and share one slice. */
+static void on_idle(uv_idle_t *idle)
 {
-    const struct imports *all = timer->data;
-    for (struct import *at = all->first, *next; at != NULL && all->api->server != NULL; at = next) {
-        next = at->next;
-        const char *before = turn_switch(at->route);
-        go_on(at);
+    struct imports *all = idle->data;
+    const struct turn_slice slice = turn_slice_begin();
+    (void)uv_idle_stop(idle); /* always 0 */
+    for (uint32_t left = all->count; left > 0 && all->first != NULL && all->api->server != NULL; left--) {
+        struct import *import = all->turn != NULL ? all->turn : all->first;
+        const char *before = turn_switch(import->route);
+        all->turn = import->next;
+        go_on(import, slice);
         turn_switch(before);
+        if (turn_slice_is_over(slice)) {
+            arm(all);
+            return;
+        }
     }
 }
 
@@ -475,7 +531,7 @@ static void on_timer(uv_timer_t *timer)
 static void arm(struct imports *all)
 {
     if (!all->is_closed)
-        (void)uv_timer_start(&all->timer, on_timer, 0, 0); /* fails only for a closed handle */
+        (void)uv_idle_start(&all->idle, on_idle); /* fails only without a callback */
 }
 
 /* --- the client's request --- */
@@ -581,8 +637,8 @@ struct imports *imports_new(struct api *api)
     if (all == NULL)
         return NULL;
     all->api = api;
-    (void)uv_timer_init(api->config.loop, &all->timer); /* cannot fail */
-    all->timer.data = all;
+    (void)uv_idle_init(api->config.loop, &all->idle); /* cannot fail */
+    all->idle.data = all;
     return all;
 }
 
@@ -591,7 +647,7 @@ void imports_close(struct imports *imports)
     if (imports == NULL || imports->is_closed)
         return;
     imports->is_closed = true;
-    uv_close((uv_handle_t *)&imports->timer, NULL);
+    uv_close((uv_handle_t *)&imports->idle, NULL);
 }
 
 void imports_free(struct imports *imports)

@@ -60,7 +60,7 @@ struct list {
         size_t end;
         uint64_t serial;
     } * found;
-    uint32_t found_count;
+    uint32_t found_count, finished_count;
     struct job_key next; /* size 0: this is the last page */
 };
 
@@ -453,19 +453,29 @@ static void append_job(const struct list *list, struct bytes stored, uint64_t se
         job_write_next(list->api, serial, out);
 }
 
-static void finish_page(struct api *api, void *data, struct bytes read, struct buffer *out)
+/* False: the slice is over. */
+static bool append_jobs(struct list *list, struct bytes read, struct buffer *out, struct turn_slice slice)
 {
-    const struct list *list = data;
-    size_t begin = 0;
-    (void)api; /* the list has the api already */
-    buffer_append_string(out, "{\"jobs\":[");
-    for (uint32_t i = 0; i < list->found_count; i++) {
-        struct bytes stored = {(const char *)read.data + begin, list->found[i].end - begin};
+    while (list->finished_count < list->found_count) {
+        const uint32_t i = list->finished_count++;
+        const size_t begin = i > 0 ? list->found[i - 1].end : 0;
         if (i > 0)
             buffer_append_char(out, ',');
-        append_job(list, stored, list->found[i].serial, out);
-        begin = list->found[i].end;
+        append_job(list, (struct bytes){(const char *)read.data + begin, list->found[i].end - begin},
+                   list->found[i].serial, out);
+        if (turn_slice_is_over(slice))
+            return false;
     }
+    return true;
+}
+
+static bool finish_page(struct api *api, void *data, struct bytes read, struct buffer *out, struct turn_slice slice)
+{
+    struct list *list = data;
+    if (list->finished_count == 0)
+        buffer_append_string(out, "{\"jobs\":[");
+    if (!append_jobs(list, read, out, slice))
+        return false;
     buffer_append_char(out, ']');
     if (list->shows_overview)
         list_overview_finish(list->overview, api, out);
@@ -482,6 +492,7 @@ static void finish_page(struct api *api, void *data, struct bytes read, struct b
         out->failed = STATUS_NO_MEMORY;
     }
     buffer_deinit(&tail);
+    return true;
 }
 
 /* --- the request --- */
@@ -636,5 +647,5 @@ void handle_job_list(void *arg, const struct http_request *request, const struct
         discard(list);
         return;
     }
-    scan_start_finish(api, request, read_page, finish_page, list, discard);
+    scan_start_slices(api, request, read_page, finish_page, list, discard);
 }

@@ -160,18 +160,53 @@ struct buffer *api_scratch(struct api *api, size_t limit)
 
 /* --- operations that wait to be called again --- */
 
+static void call_again(struct operation *operation)
+{
+    void (*again)(struct operation *) = operation->again;
+    const char *before = turn_switch(operation->work);
+    operation->again = NULL;
+    again(operation);
+    turn_switch(before);
+}
+
+static void on_yield_idle(uv_idle_t *idle)
+{
+    struct api *api = idle->data;
+    const struct turn_slice slice = turn_slice_begin();
+    do {
+        struct operation *operation = api->yielded;
+        api->yielded = operation->next_retry;
+        if (api->yielded == NULL)
+            api->yielded_tail = &api->yielded;
+        call_again(operation);
+    } while (api->yielded != NULL && !turn_slice_is_over(slice));
+    if (api->yielded == NULL)
+        (void)uv_idle_stop(idle); /* always 0 */
+}
+
+void operation_yield(struct operation *operation, void (*again)(struct operation *operation))
+{
+    struct api *api = operation->api;
+    operation->again = again;
+    operation->next_retry = NULL;
+    *api->yielded_tail = operation;
+    api->yielded_tail = &operation->next_retry;
+    if (!uv_is_closing((uv_handle_t *)&api->yield_idle))      /* otherwise api_free discards it */
+        (void)uv_idle_start(&api->yield_idle, on_yield_idle); /* cannot fail with a callback */
+}
+
 static void on_retry_timer(uv_timer_t *timer)
 {
     struct api *api = timer->data;
+    const struct turn_slice slice = turn_slice_begin();
     struct operation *operation = api->retries;
     api->retries = NULL;
     for (struct operation *next; operation != NULL; operation = next) {
         next = operation->next_retry;
-        void (*again)(struct operation *) = operation->again;
-        operation->again = NULL;
-        const char *before = turn_switch(operation->work);
-        again(operation);
-        turn_switch(before);
+        if (turn_slice_is_over(slice))
+            operation_yield(operation, operation->again);
+        else
+            call_again(operation);
     }
 }
 

@@ -345,7 +345,7 @@ static enum status read_span(const struct http_request *request, struct timeline
     if (ret->from_ms < ret->now_ms - SPAN_MS || ret->until_ms > ret->now_ms + SPAN_MS || ret->until_ms <= ret->from_ms)
         return error_set(err, STATUS_MALFORMED,
                          "until must be after from, and both within %d days of the server's time", TIMELINE_DAYS);
-    if ((ret->until_ms - ret->from_ms) / step_ms >= TIMELINE_BUCKETS_MAX)
+    if (ret->until_ms - ret->from_ms > TIMELINE_BUCKETS_MAX * step_ms)
         return error_set(err, STATUS_MALFORMED, "this would be more than %d steps; choose a longer step_ms",
                          TIMELINE_BUCKETS_MAX);
     ret->from_ms -= ret->from_ms % MINUTE_MS;

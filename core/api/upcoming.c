@@ -1,5 +1,6 @@
 /* GET /jobs/{job}/upcoming: the next times at which the schedule runs a job, and those that a calendar or a pause
- * leaves out. */
+ * leaves out. The search runs in slices. Each reads the job and its calendars anew, because they may change. */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "api/job_document.h"
@@ -13,49 +14,68 @@ enum { UPCOMING_DEFAULT = 10, UPCOMING_MAX = 512 * 1024 };
 
 struct excluded {
     int64_t slot_ms;
-    const char *calendar; /* NULL: a pause */
+    char calendar[JOB_NAME_TEXT_SIZE]; /* "": a pause */
 };
 
 struct upcoming {
+    struct id job;
+    int64_t at_ms; /* the search goes on after it */
+    int64_t from_ms;
+    uint64_t steps;
+    uint32_t wanted, count, excluded_count;
+    int64_t slots[UPCOMING_COUNT_MAX];
+    /* of this slice: */
     struct scheduler *scheduler;
     const struct job_spec *spec;
     const struct schedule *schedule;
     struct rules_calendars calendars;
-    uint32_t wanted, count, excluded_count;
-    int64_t slots[UPCOMING_COUNT_MAX];
-    struct excluded excluded[UPCOMING_COUNT_MAX];
+    struct excluded excluded[]; /* `wanted` of them */
 };
 
 /* True: the slot runs. Otherwise nothing runs before *ret_until_ms. */
 static bool judge(struct upcoming *u, int64_t slot_ms, int64_t *ret_until_ms)
 {
-    struct excluded excluded = {.slot_ms = slot_ms};
-    bool is_excluded = scheduler_job_is_paused(u->scheduler, u->spec->serial, slot_ms, ret_until_ms);
-    if (!is_excluded) {
-        excluded.calendar = rules_refuse(&u->calendars, schedule_zone(u->schedule), slot_ms, ret_until_ms);
-        is_excluded = excluded.calendar != NULL;
+    const char *calendar = scheduler_job_is_paused(u->scheduler, u->spec->serial, slot_ms, ret_until_ms)
+                               ? ""
+                               : rules_refuse(&u->calendars, schedule_zone(u->schedule), slot_ms, ret_until_ms);
+    if (calendar != NULL && u->excluded_count < u->wanted) {
+        struct excluded *excluded = &u->excluded[u->excluded_count++];
+        excluded->slot_ms = slot_ms;
+        (void)snprintf(excluded->calendar, sizeof excluded->calendar, "%s", calendar);
     }
-    if (is_excluded && u->excluded_count < u->wanted)
-        u->excluded[u->excluded_count++] = excluded;
-    return !is_excluded;
+    return calendar == NULL;
 }
 
-static void find_slots(struct upcoming *u, int64_t from_ms)
+/* False: the search is over. */
+static bool take_slot(struct upcoming *u, struct schedule_cursor *cursor)
 {
     const struct job_rules *rules = &u->spec->rules;
-    int64_t at_ms = rules->start_ms > from_ms ? rules->start_ms - 1 : from_ms, slot_ms, until_ms;
-    const int64_t limit_ms = at_ms < INT64_MAX - SEARCH_MS ? at_ms + SEARCH_MS : INT64_MAX;
-    while (u->count < u->wanted && schedule_next(u->schedule, at_ms, &slot_ms)) {
-        if (rules->end_ms != 0 && slot_ms >= rules->end_ms)
-            return;
-        at_ms = slot_ms;
-        if (judge(u, slot_ms, &until_ms))
-            u->slots[u->count++] = slot_ms;
-        else if (until_ms >= limit_ms)
-            return;
-        else if (until_ms - 1 > slot_ms)
-            at_ms = until_ms - 1;
-    }
+    const int64_t first_ms = rules->start_ms > u->from_ms ? rules->start_ms - 1 : u->from_ms;
+    int64_t until_ms;
+    if (!schedule_cursor_next(cursor, u->at_ms > first_ms ? u->at_ms : first_ms, &u->at_ms) ||
+        (rules->end_ms != 0 && u->at_ms >= rules->end_ms))
+        return false;
+    cursor->steps += u->calendars.exclude_count + u->calendars.only_count;
+    if (judge(u, u->at_ms, &until_ms))
+        u->slots[u->count++] = u->at_ms;
+    else if (until_ms >= first_ms + SEARCH_MS)
+        return false;
+    else if (until_ms - 1 > u->at_ms)
+        u->at_ms = until_ms - 1;
+    return u->count < u->wanted && u->steps + cursor->steps < UPCOMING_STEPS_MAX;
+}
+
+/* False: the slice is over. */
+static bool find_slots(struct upcoming *u)
+{
+    const struct turn_slice slice = turn_slice_begin();
+    struct schedule_cursor cursor = schedule_cursor_of(u->schedule);
+    bool has_more;
+    do
+        has_more = take_slot(u, &cursor);
+    while (has_more && !turn_slice_is_over(slice));
+    u->steps += cursor.steps;
+    return !has_more;
 }
 
 static void write_upcoming(struct json_writer *w, const struct upcoming *u)
@@ -75,8 +95,8 @@ static void write_upcoming(struct json_writer *w, const struct upcoming *u)
             json_object_begin(w);
             json_member_time(w, "time", u->excluded[i].slot_ms);
             json_member_string(w, "reason",
-                               reason_name(u->excluded[i].calendar != NULL ? REASON_CALENDAR : REASON_PAUSED));
-            if (u->excluded[i].calendar != NULL)
+                               reason_name(u->excluded[i].calendar[0] != '\0' ? REASON_CALENDAR : REASON_PAUSED));
+            if (u->excluded[i].calendar[0] != '\0')
                 json_member_string(w, "calendar", u->excluded[i].calendar);
             json_object_end(w);
         }
@@ -85,43 +105,77 @@ static void write_upcoming(struct json_writer *w, const struct upcoming *u)
     json_object_end(w);
 }
 
-static enum status read_spec(struct state_view *view, struct bytes text, struct job_spec *ret, struct error *err)
+/* `out` stays empty if the search must go on. */
+static enum status search(struct api *api, struct state_view *view, struct upcoming *u, struct buffer *out,
+                          struct error *err)
 {
     struct job_row row;
-    struct id id;
-    enum status status = job_lookup(view, text, &id, err);
-    if (status == STATUS_OK)
-        status = state_get_job(view, &id, &row, err);
-    return status == STATUS_OK ? state_get_spec(view, row.serial, ret, err) : status;
-}
-
-static enum status read_upcoming(struct api *api, struct bytes text, int64_t from_ms, int64_t count, struct buffer *out,
-                                 struct error *err)
-{
-    struct state_view view;
     struct job_spec spec;
     struct schedule *schedule = NULL;
-    struct upcoming *upcoming = calloc(1, sizeof *upcoming);
-    if (upcoming == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
+    struct json_writer w = json_writer_on(out);
+    enum status status = state_get_job(view, &u->job, &row, err);
+    if (status == STATUS_OK)
+        status = state_get_spec(view, row.serial, &spec, err);
+    if (status == STATUS_OK)
+        status = job_spec_compile(&spec, api->config.scheduler, &schedule, err);
+    if (status != STATUS_OK)
+        return status;
+    u->scheduler = api->config.scheduler;
+    u->spec = &spec;
+    u->schedule = schedule;
+    rules_find_calendars(u->scheduler, &spec.rules, &u->calendars);
+    if (find_slots(u))
+        write_upcoming(&w, u);
+    u->spec = NULL;
+    schedule_free(schedule);
+    return STATUS_OK;
+}
+
+static void go_on(struct operation *operation)
+{
+    struct api *api = operation->api;
+    struct state_view view;
+    struct buffer body;
+    struct error err;
+    buffer_init(&body, UPCOMING_MAX);
+    enum status status = state_view_begin(cluster_state(api->config.cluster), &view, &err);
     if (status == STATUS_OK) {
-        status = read_spec(&view, text, &spec, err);
-        if (status == STATUS_OK)
-            status = job_spec_compile(&spec, api->config.scheduler, &schedule, err);
-        if (status == STATUS_OK) {
-            struct json_writer w = json_writer_on(out);
-            *upcoming = (struct upcoming){
-                .scheduler = api->config.scheduler, .spec = &spec, .schedule = schedule, .wanted = (uint32_t)count};
-            rules_find_calendars(api->config.scheduler, &spec.rules, &upcoming->calendars);
-            find_slots(upcoming, from_ms);
-            write_upcoming(&w, upcoming);
-            schedule_free(schedule);
-        }
+        status = search(api, &view, operation->data, &body, &err);
         state_view_end(&view);
     }
-    free(upcoming);
+    if (status != STATUS_OK) {
+        operation_refuse(operation, &err);
+    } else if (body.size == 0 && body.failed == STATUS_OK) {
+        operation_yield(operation, go_on);
+    } else {
+        answer_json(api, operation->token, 200, &body, NULL);
+        operation_end(operation);
+    }
+}
+
+static enum status find_job(const struct api *api, struct bytes text, struct id *ret, struct error *err)
+{
+    struct state_view view;
+    enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
+    if (status != STATUS_OK)
+        return status;
+    status = job_lookup(&view, text, ret, err);
+    state_view_end(&view);
     return status;
+}
+
+static void begin(struct api *api, const struct http_request *request, const struct id *job, int64_t from_ms,
+                  uint32_t count)
+{
+    struct upcoming *u = malloc(sizeof *u + count * sizeof *u->excluded);
+    if (u == NULL) {
+        answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
+        return;
+    }
+    *u = (struct upcoming){.job = *job, .at_ms = from_ms, .from_ms = from_ms, .wanted = count};
+    struct operation *operation = operation_begin(api, request, NULL, u, free);
+    if (operation != NULL)
+        go_on(operation);
 }
 
 void handle_job_upcoming(void *arg, const struct http_request *request, const struct route_match *match)
@@ -129,20 +183,17 @@ void handle_job_upcoming(void *arg, const struct http_request *request, const st
     static const char *const known[] = {"count", "from", NULL};
     struct api *api = arg;
     struct error err;
-    struct buffer body;
+    struct id job;
     int64_t count = UPCOMING_DEFAULT, from_ms = cluster_wall_ms(api->config.cluster);
     enum status status = query_check(request, known, &err);
     if (status == STATUS_OK)
         (void)query_int(request, "count", 1, UPCOMING_COUNT_MAX, &count, &status, &err);
     if (status == STATUS_OK)
         (void)query_time(request, "from", &from_ms, &status, &err);
-    buffer_init(&body, UPCOMING_MAX);
     if (status == STATUS_OK)
-        status = read_upcoming(api, match->params[0], from_ms, count, &body, &err);
-    if (status == STATUS_OK) {
-        answer_json(api, request->token, 200, &body, NULL);
-        return;
-    }
-    buffer_deinit(&body);
-    answer_error(api, request->token, request->request_id, &err);
+        status = find_job(api, match->params[0], &job, &err);
+    if (status == STATUS_OK)
+        begin(api, request, &job, from_ms, (uint32_t)count);
+    else
+        answer_error(api, request->token, request->request_id, &err);
 }

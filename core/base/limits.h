@@ -69,6 +69,10 @@ enum {
     /* Schedules. */
     SCHEDULE_YEARS_MAX = 8,        /* a schedule without a run in so many years is refused */
     WALK_INSTANTS_PER_TURN = 1000, /* slots of one job that one turn of the event loop evaluates */
+    /* Of one search for a slot that calendars allow: some milliseconds. 16 schedules that a calendar refuses on each
+     * day of SCHEDULE_YEARS_MAX take half of it. */
+    SLOT_SEARCH_STEPS_MAX = 100000,
+    UPCOMING_STEPS_MAX = 2000000, /* of one request for upcoming times, which works in slices */
     /* If a job's mark lies so far in the future, a clock was wrong: an explicit edit resets it. */
     MARK_AHEAD_MENDED_MS = 300000,
     GAP_COUNT_MAX = 100000, /* a longer gap is reported as "at least" this number */
@@ -133,6 +137,7 @@ enum {
 
     /* The event loop (base/turn.h). A longer turn, in processor time, is a stall: runs start noticeably late. */
     LOOP_STALL_MS = 100,
+    LOOP_SLICE_MS = 5,             /* long work gives the loop back after so much processor time */
     LOOP_STALL_LOG_MS = 10 * 1000, /* between two log lines about stalls */
 
     /* HTTP: what one client can make the server store. */
@@ -173,6 +178,8 @@ enum {
     EVENT_LISTENERS_MAX = 5000,   /* of one node; beyond it OVERLOADED */
     EVENT_UNSENT_MAX = 64 * 1024, /* bytes that wait for one listener; beyond it the connection is closed */
     JOB_IMPORTS_MAX = 4,          /* at once, of one node; each keeps its lines in memory; beyond it OVERLOADED */
+    IMPORT_NAMELESS_MAX =
+        10000, /* failed lines without a name; then the text is no list of jobs, and the import ends */
     PAGE_DEFAULT = 100,
     PAGE_MAX = 1000,
     SCAN_ROWS_MAX = 10000,        /* rows that one page may read for a filter without an index */

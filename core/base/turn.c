@@ -77,11 +77,11 @@ static void charge(void)
     const uint64_t now_ns = meter.clock->monotonic_ns(meter.clock->arg);
     if (now_ns - meter.read_at_ns < NS_PER_MS)
         return;
-    const uint64_t used_ns = meter.clock->processor_ns(meter.clock->arg) - meter.processor_ns;
+    const uint64_t since_ns = meter.clock->processor_ns(meter.clock->arg) - meter.processor_ns;
     meter.read_at_ns = now_ns;
-    meter.processor_ns += used_ns;
-    meter.turn_ns += used_ns;
-    time_of(meter.shares, &meter.share_count, SHARES_MAX, meter.work != NULL ? meter.work : "other")->ns += used_ns;
+    meter.processor_ns += since_ns;
+    meter.turn_ns += since_ns;
+    time_of(meter.shares, &meter.share_count, SHARES_MAX, meter.work != NULL ? meter.work : "other")->ns += since_ns;
 }
 
 const char *turn_switch(const char *work)
@@ -143,4 +143,21 @@ const struct turn_stats *turn_stats(void)
 {
     static const struct turn_stats none;
     return meter.stats != NULL ? meter.stats : &none;
+}
+
+static uint64_t used_ns(void)
+{
+    if (meter.clock != NULL)
+        charge();
+    return meter.processor_ns;
+}
+
+struct turn_slice turn_slice_begin(void)
+{
+    return (struct turn_slice){used_ns() + LOOP_SLICE_MS * NS_PER_MS};
+}
+
+bool turn_slice_is_over(struct turn_slice slice)
+{
+    return used_ns() >= slice.ends_ns;
 }

@@ -42,4 +42,12 @@ const struct turn_stats *turn_stats(void);
 const char *turn_switch(const char *work);
 const char *turn_work(void); /* for the later steps of a request */
 
+/* Work whose size a caller chooses runs in slices of LOOP_SLICE_MS: it does at least one step, and goes on in a later
+ * turn when its slice is over (operation_yield). Without turn_start a slice never ends. */
+struct turn_slice {
+    uint64_t ends_ns;
+};
+struct turn_slice turn_slice_begin(void);
+bool turn_slice_is_over(struct turn_slice slice);
+
 #endif

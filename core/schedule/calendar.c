@@ -46,41 +46,31 @@ static bool in_year(const struct calendar *calendar, int64_t day)
     return (calendar->each_year[month] >> day_of_month & 1) != 0;
 }
 
-static bool in_weekly(const struct calendar *calendar, int64_t day, int64_t second, int64_t *left_s)
+static bool in_periods(const struct period *periods, uint32_t count, int64_t at_ms, int64_t *ret_until_ms)
 {
-    int weekday = (int)((day % 7 + 11) % 7); /* 1970-01-01 was a Thursday */
-    bool inside = false;
-    for (uint32_t i = 0; i < calendar->weekly_count; i++) {
-        const struct weekly_window *window = &calendar->weekly[i];
-        bool begins_today = (window->weekdays >> weekday & 1) != 0;
-        bool began_yesterday = (window->weekdays >> (weekday + 6) % 7 & 1) != 0;
-        inside |= begins_today && second >= window->from_s && second < window->to_s;
-        inside |= began_yesterday && second + DAY_SECONDS < window->to_s;
-        if (begins_today) {
-            at_most(left_s, window->from_s - second);
-            at_most(left_s, window->to_s - second);
-        }
-        if (began_yesterday)
-            at_most(left_s, window->to_s - DAY_SECONDS - second);
-    }
-    return inside;
-}
-
-static bool in_periods(const struct calendar *calendar, int64_t at_ms, int64_t *ret_until_ms)
-{
-    uint32_t low = 0, high = calendar->period_count;
+    uint32_t low = 0, high = count;
     while (low < high) { /* the first that ends later */
         uint32_t middle = low + (high - low) / 2;
-        if (calendar->periods[middle].to_ms <= at_ms)
+        if (periods[middle].to_ms <= at_ms)
             low = middle + 1;
         else
             high = middle;
     }
     *ret_until_ms = INT64_MAX;
-    if (low == calendar->period_count)
+    if (low == count)
         return false;
-    bool inside = calendar->periods[low].from_ms <= at_ms;
-    *ret_until_ms = inside ? calendar->periods[low].to_ms : calendar->periods[low].from_ms;
+    bool inside = periods[low].from_ms <= at_ms;
+    *ret_until_ms = inside ? periods[low].to_ms : periods[low].from_ms;
+    return inside;
+}
+
+static bool in_weekly(const struct calendar *calendar, int64_t day, int64_t second, int64_t *left_s)
+{
+    const int64_t weekday = (day % 7 + 11) % 7; /* 1970-01-01 was a Thursday */
+    const int64_t of_week = weekday * DAY_SECONDS + second;
+    int64_t until_ms;
+    bool inside = in_periods(calendar->weekly, calendar->weekly_count, of_week * 1000, &until_ms);
+    at_most(left_s, until_ms / 1000 - of_week);
     return inside;
 }
 
@@ -104,7 +94,7 @@ bool calendar_contains(const struct calendar *calendar, const struct zone *job_z
 {
     int64_t until_ms;
     const struct zone *zone = calendar->zone != NULL ? calendar->zone : job_zone;
-    if (in_periods(calendar, at_ms, ret_until_ms))
+    if (in_periods(calendar->periods, calendar->period_count, at_ms, ret_until_ms))
         return true;
     bool inside = in_local(calendar, zone, at_ms, &until_ms);
     if (inside || until_ms < *ret_until_ms)
@@ -147,17 +137,31 @@ int calendar_rules_refuse(const struct calendar_rules *rules, const struct zone 
     return allowed ? -1 : (int)rules->exclude_count;
 }
 
+enum slot_search schedule_search_allowed(struct schedule_cursor *cursor, const struct calendar_rules *rules,
+                                         int64_t from_ms, int64_t *ret_ms)
+{
+    const int64_t limit_ms = from_ms < INSTANT_MS_MAX - SEARCH_MS ? from_ms + SEARCH_MS : INSTANT_MS_MAX;
+    int64_t until_ms;
+    while (schedule_cursor_next(cursor, from_ms, ret_ms) && *ret_ms <= limit_ms) {
+        const int refused = calendar_rules_refuse(rules, schedule_zone(cursor->schedule), *ret_ms, &until_ms);
+        if (refused < 0)
+            return SLOT_FOUND;
+        cursor->steps += (uint32_t)refused + ((uint32_t)refused < rules->exclude_count ? 1 : rules->only_count);
+        if (cursor->steps >= SLOT_SEARCH_STEPS_MAX)
+            return SLOT_UNKNOWN;
+        from_ms = until_ms - 1 > *ret_ms ? until_ms - 1 : *ret_ms;
+    }
+    *ret_ms = limit_ms;
+    return SLOT_NONE;
+}
+
 bool schedule_next_allowed(const struct schedule *schedule, const struct calendar_rules *rules, int64_t from_ms,
                            int64_t *ret_ms)
 {
-    int64_t slot_ms, until_ms, at_ms = from_ms;
-    int64_t limit_ms = from_ms < INSTANT_MS_MAX - SEARCH_MS ? from_ms + SEARCH_MS : INSTANT_MS_MAX;
-    while (schedule_next(schedule, at_ms, &slot_ms) && slot_ms <= limit_ms) {
-        if (calendar_rules_refuse(rules, schedule_zone(schedule), slot_ms, &until_ms) < 0) {
-            *ret_ms = slot_ms;
-            return true;
-        }
-        at_ms = until_ms - 1 > slot_ms ? until_ms - 1 : slot_ms;
-    }
-    return false;
+    struct schedule_cursor cursor = schedule_cursor_of(schedule);
+    int64_t slot_ms;
+    if (schedule_search_allowed(&cursor, rules, from_ms, &slot_ms) == SLOT_NONE)
+        return false;
+    *ret_ms = slot_ms;
+    return true;
 }

@@ -33,8 +33,18 @@ struct calendar_rules {
  * `only`. */
 int calendar_rules_refuse(const struct calendar_rules *rules, const struct zone *job_zone, int64_t at_ms,
                           int64_t *ret_until_ms);
-/* As schedule_next, for the slots that the rules let through; refused periods are passed over at once. False also where
- * SCHEDULE_YEARS_MAX years hold none. */
+
+enum slot_search {
+    SLOT_FOUND,
+    SLOT_NONE,    /* within SCHEDULE_YEARS_MAX years */
+    SLOT_UNKNOWN, /* the cursor has reached SLOT_SEARCH_STEPS_MAX */
+};
+/* The first slot after from_ms that the rules let through; refused periods are passed over at once. Without one,
+ * *ret_ms tells how far the search came. */
+enum slot_search schedule_search_allowed(struct schedule_cursor *cursor, const struct calendar_rules *rules,
+                                         int64_t from_ms, int64_t *ret_ms);
+/* The same for the check of a job, which must not refuse what it cannot disprove. False: SLOT_NONE. Otherwise no slot
+ * before *ret_ms is allowed. */
 bool schedule_next_allowed(const struct schedule *schedule, const struct calendar_rules *rules, int64_t from_ms,
                            int64_t *ret_ms);
 

@@ -7,10 +7,6 @@
 struct day_range { /* days since 1970-01-01, both inside */
     int32_t first, last;
 };
-struct weekly_window { /* seconds of the day; last_s lies beyond it where the window ends on the next day */
-    uint8_t weekdays;  /* on which it begins; bit 0 is Sunday */
-    int32_t from_s, to_s;
-};
 struct period {
     int64_t from_ms, to_ms;
 };
@@ -18,8 +14,8 @@ struct period {
 struct calendar {
     const struct zone *zone;
     struct day_range *days; /* ascending, without overlap */
-    struct weekly_window *weekly;
     struct period *periods; /* likewise */
+    struct period *weekly;  /* likewise; from the beginning of Sunday on the local clock */
     uint32_t day_count, weekly_count, period_count;
     uint32_t each_year[13]; /* bits 1 to 31 of months 1 to 12 */
 };

@@ -44,6 +44,28 @@ static enum status reserve(void **ret, int count, size_t size, struct error *err
     return count == 0 || *ret != NULL ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory for a calendar");
 }
 
+static int compare_periods(const void *a, const void *b)
+{
+    int64_t x = ((const struct period *)a)->from_ms, y = ((const struct period *)b)->from_ms;
+    return (x > y) - (x < y);
+}
+
+static void merge_periods(struct period *periods, uint32_t *period_count)
+{
+    uint32_t count = 0;
+    if (*period_count == 0)
+        return;
+    qsort(periods, *period_count, sizeof *periods, compare_periods);
+    for (uint32_t i = 1; i < *period_count; i++) {
+        struct period *last = &periods[count], next = periods[i];
+        if (next.from_ms > last->to_ms)
+            periods[++count] = next;
+        else if (next.to_ms > last->to_ms)
+            last->to_ms = next.to_ms;
+    }
+    *period_count = count + 1;
+}
+
 /* --- days --- */
 
 /* Exactly `size` digits. */
@@ -137,6 +159,13 @@ static enum status parse_days(const cJSON *document, struct calendar *calendar, 
 
 /* --- weekly --- */
 
+enum { WEEK_SECONDS = 7 * DAY_SECONDS, WINDOW_PERIODS_MAX = 8 /* one for each day; Saturday's may have two parts */ };
+
+struct weekly_window { /* seconds of the day; to_s lies beyond it where the window ends on the next day */
+    uint8_t weekdays;  /* on which it begins; bit 0 is Sunday */
+    int32_t from_s, to_s;
+};
+
 /* 22:00 or 22:00:30; 24:00 is the end of the day. */
 static bool parse_time_of_day(const cJSON *value, int32_t *ret_s)
 {
@@ -173,22 +202,36 @@ static enum status parse_window(const cJSON *item, int index, struct weekly_wind
     return STATUS_OK;
 }
 
+static void add_window(struct calendar *calendar, const struct weekly_window *window)
+{
+    for (int64_t day = 0; day < 7; day++) {
+        const int64_t from_s = day * DAY_SECONDS + window->from_s, to_s = day * DAY_SECONDS + window->to_s;
+        if ((window->weekdays >> day & 1) == 0)
+            continue;
+        calendar->weekly[calendar->weekly_count++] = (struct period){from_s * 1000, to_s * 1000};
+        if (to_s > WEEK_SECONDS)
+            calendar->weekly[calendar->weekly_count++] = (struct period){0, (to_s - WEEK_SECONDS) * 1000};
+    }
+}
+
 static enum status parse_weekly(const cJSON *document, struct calendar *calendar, struct error *err)
 {
     int count, i = 0;
     const cJSON *item;
     enum status s = list_size(document, "weekly", CALENDAR_WEEKLY_MAX, &count, err);
     if (s == STATUS_OK)
-        s = reserve((void **)&calendar->weekly, count, sizeof *calendar->weekly, err);
+        s = reserve((void **)&calendar->weekly, count * WINDOW_PERIODS_MAX, sizeof *calendar->weekly, err);
     if (s != STATUS_OK || count == 0)
         return s;
     cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(document, "weekly")) {
-        s = parse_window(item, i, &calendar->weekly[i], err);
+        struct weekly_window window;
+        s = parse_window(item, i, &window, err);
         if (s != STATUS_OK)
             return s;
+        add_window(calendar, &window);
         i++;
     }
-    calendar->weekly_count = (uint32_t)count;
+    merge_periods(calendar->weekly, &calendar->weekly_count);
     return STATUS_OK;
 }
 
@@ -199,28 +242,6 @@ static bool parse_instant(const cJSON *value, int64_t *ret_ms)
     struct error ignored; /* the caller says what is allowed */
     return cJSON_IsString(value) &&
            time_parse(value->valuestring, strlen(value->valuestring), ret_ms, &ignored) == STATUS_OK;
-}
-
-static int compare_periods(const void *a, const void *b)
-{
-    int64_t x = ((const struct period *)a)->from_ms, y = ((const struct period *)b)->from_ms;
-    return (x > y) - (x < y);
-}
-
-static void merge_periods(struct calendar *calendar)
-{
-    uint32_t count = 0;
-    if (calendar->period_count == 0)
-        return;
-    qsort(calendar->periods, calendar->period_count, sizeof *calendar->periods, compare_periods);
-    for (uint32_t i = 1; i < calendar->period_count; i++) {
-        struct period *last = &calendar->periods[count], next = calendar->periods[i];
-        if (next.from_ms > last->to_ms)
-            calendar->periods[++count] = next;
-        else if (next.to_ms > last->to_ms)
-            last->to_ms = next.to_ms;
-    }
-    calendar->period_count = count + 1;
 }
 
 static enum status parse_periods(const cJSON *document, struct calendar *calendar, struct error *err)
@@ -242,7 +263,7 @@ static enum status parse_periods(const cJSON *document, struct calendar *calenda
         i++;
     }
     calendar->period_count = (uint32_t)count;
-    merge_periods(calendar);
+    merge_periods(calendar->periods, &calendar->period_count);
     return STATUS_OK;
 }
 

@@ -176,6 +176,34 @@ bool schedule_next(const struct schedule *schedule, int64_t from_ms, int64_t *re
     return any;
 }
 
+struct schedule_cursor schedule_cursor_of(const struct schedule *schedule)
+{
+    struct schedule_cursor cursor = {.schedule = schedule};
+    assert(schedule->count <= JOB_SCHEDULES_MAX);
+    for (uint8_t i = 0; i < schedule->count; i++)
+        cursor.next_ms[i] = INT64_MIN;
+    return cursor;
+}
+
+bool schedule_cursor_next(struct schedule_cursor *cursor, int64_t from_ms, int64_t *ret_ms)
+{
+    const struct schedule *schedule = cursor->schedule;
+    int64_t earliest = INT64_MAX;
+    if (from_ms >= INSTANT_MS_MAX)
+        return false;
+    if (from_ms < INSTANT_MS_MIN)
+        from_ms = INSTANT_MS_MIN - 1;
+    for (uint8_t i = 0; i < schedule->count; i++) {
+        int64_t *next = &cursor->next_ms[i];
+        cursor->steps += *next <= from_ms;
+        if (*next > from_ms || member_next(schedule, &schedule->members[i], from_ms, next))
+            earliest = *next < earliest ? *next : earliest;
+    }
+    if (earliest != INT64_MAX)
+        *ret_ms = earliest;
+    return earliest != INT64_MAX;
+}
+
 /* Between `low`, where a slot lies behind, and `high`, where none does, the search halves the distance. */
 bool schedule_previous(const struct schedule *schedule, int64_t before_ms, int64_t *ret_ms)
 {
@@ -248,6 +276,11 @@ const struct zone *schedule_zone(const struct schedule *schedule)
 void schedule_set_zone(struct schedule *schedule, const struct zone *zone)
 {
     schedule->zone = zone;
+}
+
+uint32_t schedule_member_count(const struct schedule *schedule)
+{
+    return schedule->count;
 }
 
 size_t schedule_memory(const struct schedule *schedule)

@@ -13,6 +13,7 @@
 #include "base/buffer.h"
 #include "base/error.h"
 #include "base/id.h"
+#include "base/limits.h"
 #include "schedule/zone.h"
 
 /* A fixed local time that the clock skips: run at the first instant after the gap, or not at all. */
@@ -46,6 +47,16 @@ void schedule_free(struct schedule *schedule); /* accepts NULL */
  * match in the next SCHEDULE_YEARS_MAX years (inclusive), or any time after the year 9999. The work is limited for
  * every expression. */
 bool schedule_next(const struct schedule *schedule, int64_t from_ms, int64_t *ret_ms);
+
+/* For many times in a row: it remembers the next time of each member, which may be years away. */
+struct schedule_cursor {
+    const struct schedule *schedule;
+    int64_t next_ms[JOB_SCHEDULES_MAX];
+    uint64_t steps; /* the work so far: each search of a member is one, and callers add their own */
+};
+struct schedule_cursor schedule_cursor_of(const struct schedule *schedule);
+/* As schedule_next. from_ms must not be earlier than in the call before. */
+bool schedule_cursor_next(struct schedule_cursor *cursor, int64_t from_ms, int64_t *ret_ms);
 
 bool schedule_is_manual(const struct schedule *schedule);  /* only @manually */
 bool schedule_is_once(const struct schedule *schedule);    /* only @at */
@@ -93,6 +104,7 @@ void schedule_compare_days(const char *text, struct buffer *out);
 const struct zone *schedule_zone(const struct schedule *schedule); /* from schedule_parse or schedule_set_zone */
 /* Changes the schedule's zone; no other thread may read the schedule during the call. */
 void schedule_set_zone(struct schedule *schedule, const struct zone *zone);
+uint32_t schedule_member_count(const struct schedule *schedule);
 size_t schedule_memory(const struct schedule *schedule); /* in bytes, without the zone */
 
 /* Keeps equal cron schedules once, for an owner of many. One thread. */

@@ -225,14 +225,27 @@ static uint64_t restored_count_max(const struct scheduler *s)
     return share < GAP_COUNT_MAX ? share : GAP_COUNT_MAX;
 }
 
+/* False: the budget is used up. A slot of many schedules or calendars counts as several. */
+static bool pay_for_slot(const struct job *job, uint32_t *budget)
+{
+    enum { PARTS_PER_SLOT = 4 };
+    const struct calendar_rules *calendars = job->rules != NULL ? &job->rules->calendars : NULL;
+    const uint32_t parts = schedule_member_count(job->schedule) +
+                           (calendars != NULL ? calendars->exclude_count + calendars->only_count : 0);
+    const uint32_t cost = 1 + parts / PARTS_PER_SLOT;
+    if (*budget == 0)
+        return false;
+    *budget -= cost < *budget ? cost : *budget;
+    return true;
+}
+
 /* Drops the slots up to the restore: the old cluster may have run them. False: the budget is used up. */
 static bool walk_restored(struct scheduler *s, struct walk *walk, uint32_t *budget)
 {
     int64_t slot_ms, end_ms = s->restored_ms < walk->now_ms ? s->restored_ms : walk->now_ms;
     while (walk->at_ms < end_ms && job_next_slot(walk->job, walk->at_ms, &slot_ms) && slot_ms <= end_ms) {
-        if (*budget == 0)
+        if (!pay_for_slot(walk->job, budget))
             return false;
-        (*budget)--;
         walk->at_ms = slot_ms;
         if (walk_refused(s, walk, slot_ms, end_ms + 1))
             continue;
@@ -253,9 +266,8 @@ static bool walk_on(struct scheduler *s, struct walk *walk, uint32_t *budget)
         return false;
     do {
         while (job_next_slot(walk->job, walk->at_ms, &slot_ms) && slot_ms < limit_ms) {
-            if (*budget == 0)
+            if (!pay_for_slot(walk->job, budget))
                 return false;
-            (*budget)--;
             walk->at_ms = slot_ms;
             if (walk_refused(s, walk, slot_ms, limit_ms))
                 continue;

@@ -8,6 +8,7 @@ import unittest
 from harness import Node, TestCase, wait_for
 
 JOBS = "/api/v1/jobs"
+IMPORT_NAMELESS_MAX = 10000  # core/base/limits.h
 JOB_IMPORTS_MAX = 4  # core/base/limits.h
 
 
@@ -116,6 +117,15 @@ class LineTest(ImportCase):
         lost = self.send([job("lost", schedule=None, depends_on=["nobody"])])[0]
         self.assertEqual((lost["result"], lost["problem"]["errors"][0]["field"]), ("failed", "/depends_on/0"))
 
+    def test_a_long_chain_in_reverse_order(self):
+        chain = [job(f"long-{i}", **({"schedule": None, "depends_on": [f"long-{i + 1}"]} if i < 150 else {})) for i in range(151)]
+        self.assertEqual(self.results(self.send(chain)), ["created"] * len(chain))
+
+    def test_a_text_without_jobs_ends_early(self):
+        results = self.send(b"1\n" * 500000)
+        self.assertIn(len(results), range(IMPORT_NAMELESS_MAX + 1, IMPORT_NAMELESS_MAX + 100))
+        self.assertIn("the import ends here", results[-1]["problem"]["detail"])
+
     def test_requests_that_are_no_import(self):
         for query, body, status in (("?on_conflict=maybe", b"{}", 400), ("?force=true", b"{}", 400), ("", b"", 400), ("", b"x" * (3 << 20), 413)):
             answer = self.node.request("POST", f"{JOBS}:import{query}", body=body, headers={"Content-Type": "application/x-ndjson"})
@@ -127,7 +137,7 @@ class LineTest(ImportCase):
 class LimitTest(ImportCase):
     def test_no_more_imports_at_once(self):
         """Clients that do not read their results keep their imports waiting."""
-        body = b"1\n" * 500000
+        body = b'{"name":"a"}\n' * 80000
         head = (f"POST {JOBS}:import HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-ndjson\r\n"
                 f"Content-Length: {len(body)}\r\n\r\n").encode()
         slow = [socket.create_connection(("127.0.0.1", self.node.port)) for _ in range(JOB_IMPORTS_MAX)]

@@ -261,7 +261,7 @@ static void bad_timelines(void **state)
         {0, HOUR_MS, 90000, "a multiple of 60000"},
         {HOUR_MS, 0, HOUR_MS, "until must be after from"},
         {-8 * 24 * HOUR_MS, 0, HOUR_MS, "within 7 days"},
-        {-24 * HOUR_MS, 0, MINUTE_MS, "more than 1000 steps"},
+        {-TIMELINE_BUCKETS_MAX * MINUTE_MS - 1, 0, MINUTE_MS, "more than 1000 steps"},
     };
     (void)state;
     world.wall_ms = START_MS;
@@ -269,6 +269,8 @@ static void bad_timelines(void **state)
         ask_timeline(START_MS + wrong[i].from_ms, START_MS + wrong[i].until_ms, wrong[i].step_ms);
         expect(400, wrong[i].words);
     }
+    ask_timeline(START_MS - TIMELINE_BUCKETS_MAX * MINUTE_MS, START_MS, MINUTE_MS);
+    expect(200, "buckets");
     ask(METHOD_GET, "/api/v1/timeline", NULL, NULL);
     expect(400, "send from, until and step_ms");
 }

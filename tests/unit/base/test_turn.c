@@ -124,6 +124,18 @@ static void a_full_table_forgets_its_shortest_turn(void **state)
     assert_int_equal(longest_ms(names[TURN_WORKS_MAX]), 8);
 }
 
+static void a_slice_ends_by_processor_time(void **state)
+{
+    (void)state;
+    work_us("before", 20000);
+    const struct turn_slice slice = turn_slice_begin();
+    now_us += 1000000;
+    work_us("sliced", LOOP_SLICE_MS * 1000 - 1000);
+    assert_false(turn_slice_is_over(slice));
+    work_us("sliced", 1000);
+    assert_true(turn_slice_is_over(slice));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -131,6 +143,7 @@ int main(void)
         cmocka_unit_test_setup(waiting_and_short_turns_cost_and_show_nothing, start),
         cmocka_unit_test_setup(stalls_are_counted_and_some_are_logged, start),
         cmocka_unit_test_setup(a_full_table_forgets_its_shortest_turn, start),
+        cmocka_unit_test_setup(a_slice_ends_by_processor_time, start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -184,6 +184,46 @@ static void test_a_search_ends(void **state)
     calendar_free(every_day);
 }
 
+/* A job whose search takes too long is valid, and the search tells how far it came. */
+static void test_a_search_has_a_budget(void **state)
+{
+    char json[4096] = "{\"weekly\": [";
+    (void)state;
+    for (int i = 0; i < CALENDAR_WEEKLY_MAX; i++)
+        (void)snprintf(json + strlen(json), sizeof json - strlen(json),
+                       "{\"from\": \"%02d:%02d\", \"to\": \"%02d:%02d\"}%s", i / 4, i % 4 * 15, i / 4, i % 4 * 15 + 1,
+                       i < CALENDAR_WEEKLY_MAX - 1 ? "," : "]}");
+    struct calendar *quarters = calendar_of(json, NULL);
+    const struct calendar *exclude[] = {quarters};
+    const struct calendar_rules rules = {.exclude = exclude, .exclude_count = 1};
+    struct schedule *schedule = schedule_of("*/15 0-15 * * *", "UTC", defaults);
+    struct schedule_cursor cursor = schedule_cursor_of(schedule);
+    int64_t reached, from = instant_of("2027-01-01T00:00:00Z");
+    assert_int_equal(schedule_search_allowed(&cursor, &rules, from, &reached), SLOT_UNKNOWN);
+    assert_int_equal(cursor.steps, SLOT_SEARCH_STEPS_MAX);
+    assert_true(reached > instant_of("2029-01-01T00:00:00Z"));
+    assert_true(schedule_next_allowed(schedule, &rules, from, &reached));
+    schedule_free(schedule);
+    calendar_free(quarters);
+}
+
+static void test_a_cursor_finds_the_same_times_with_fewer_steps(void **state)
+{
+    static const char *const texts[] = {"30 2 * * *", "0 0 29 2 *", "@every 50h", "@at 2027-03-01T00:00:00Z"};
+    struct schedule *schedule;
+    struct error err;
+    int64_t at = instant_of("2027-01-01T00:00:00Z"), expected, found;
+    (void)state;
+    assert_int_equal(schedule_parse(texts, 4, zone_of("Europe/Berlin"), defaults, at, &schedule, &err), STATUS_OK);
+    struct schedule_cursor cursor = schedule_cursor_of(schedule);
+    for (int i = 0; i < 1000; i++, at = found + i % 3 * 40000000) {
+        assert_true(schedule_next(schedule, at, &expected) && schedule_cursor_next(&cursor, at, &found));
+        assert_int_equal(found, expected);
+    }
+    assert_true(cursor.steps < 2500);
+    schedule_free(schedule);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +234,8 @@ int main(void)
         cmocka_unit_test(test_answers_hold_until_they_say),
         cmocka_unit_test(test_search_finds_what_a_walk_finds),
         cmocka_unit_test(test_a_search_ends),
+        cmocka_unit_test(test_a_search_has_a_budget),
+        cmocka_unit_test(test_a_cursor_finds_the_same_times_with_fewer_steps),
     };
     return cmocka_run_group_tests(tests, NULL, support_release);
 }
