@@ -17,7 +17,7 @@ chronos_module(api
     job_document.c job_present.c job_version.c job_replay.c job_patch.c job_overrides.c job_fields.c job_schedule.c job_tags.c job_rules.c
     job_audit.c job_filter.c job_record.c job_names.c job_catalog.c job_index.c job_order.c run_member.c run_csv.c job_links.c job_lookup.c job_rights.c job_scope.c job_warnings.c
     job_config_warnings.c job_finished.c job_ping.c import_order.c
-    resources.c pauses.c teams.c team_census.c team_rules.c resource_read.c resource_change.c resource_document.c resource_users.c
+    resources.c pauses.c pause_reach.c teams.c team_census.c team_rules.c resource_read.c resource_change.c resource_document.c resource_users.c
     notifiers.c notifier_health.c notifier_document.c tokens.c token_table.c
     variables.c job_variables.c
     people.c passwords.c sessions.c session_list.c session_begin.c session_oidc.c session_table.c provider_calls.c

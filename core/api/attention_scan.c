@@ -147,7 +147,7 @@ static bool count_paused(void *arg, struct bytes key, struct bytes row)
     bool is_counted = true;
     (void)key;
     if (job_row_decode(row, &job, &ignored) != STATUS_OK || job_is_disabled_by_person(&job) ||
-        job_is_hidden(job.document) || health_pause_of(&scan->reader.health, job.document) == NULL)
+        job_is_hidden(job.document) || !health_is_paused(&scan->reader.health, job.document, NULL))
         return true;
     if (!scope_is_all(&scan->scope)) {
         filter = (struct job_filter){.scope = scan->scope};
@@ -166,14 +166,6 @@ static void count_the_rest(struct attention_scan *scan, enum health_state state)
     scan->counts.health[state] = scan->counts.jobs > counted ? scan->counts.jobs - counted : 0;
 }
 
-static bool are_all_paused(const struct health_reader *reader)
-{
-    for (uint32_t i = 0; i < reader->pause_count; i++)
-        if (reader->pauses[i].is_of_all)
-            return true;
-    return false;
-}
-
 static int by_urgency(const void *a, const void *b)
 {
     const struct attention_candidate *x = a, *y = b;
@@ -184,7 +176,7 @@ static int by_urgency(const void *a, const void *b)
 
 enum status attention_scan_read(struct attention_scan *scan, struct state_view *view, struct error *err)
 {
-    const bool is_all_paused = are_all_paused(&scan->reader.health);
+    const bool is_all_paused = scan->reader.health.are_all_paused;
     enum status status = take_scope(scan, view, err);
     if (status == STATUS_OK)
         status = judge_candidates(scan, view, err);

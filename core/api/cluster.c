@@ -6,7 +6,7 @@
 #include "api/audit_entry.h"
 #include "api/cluster_warnings.h"
 #include "api/job_fields.h"
-#include "api/job_scope.h"
+#include "api/pause_reach.h"
 #include "base/address.h"
 #include "base/limits.h"
 
@@ -44,22 +44,25 @@ static void write_members(struct json_writer *w, struct cluster_status *status, 
     write_list(w, "peers", status, view);
 }
 
-/* The pauses in force that a caller with this scope may see; returns their number, of which `out` gets up to
- * PAUSES_SHOWN_MAX. */
+/* The pauses in force that a caller with this scope may see, the latest first; returns their number, of which `out`
+ * gets up to PAUSES_SHOWN_MAX. Pauses of tokens for all jobs come first, so that no other scope displaces them. */
 static uint32_t find_pauses(const struct api *api, struct state_view *view, const struct scope *scope,
                             struct scheduler_pause out[PAUSES_SHOWN_MAX])
 {
-    struct scheduler_pause all[PAUSES_MAX];
-    const bool is_all = scope_is_all(scope);
-    uint32_t seen = 0, count = scheduler_pauses(api->config.scheduler, cluster_wall_ms(api->config.cluster), all,
-                                                is_all ? PAUSES_SHOWN_MAX : PAUSES_MAX);
-    for (uint32_t i = 0; i < count && i < (is_all ? PAUSES_SHOWN_MAX : PAUSES_MAX); i++)
-        if (is_all || all[i].is_of_all || scope_sees_pause(view, all[i].id, scope)) {
+    const struct pause_list *all = pause_table_list(scheduler_pause_table(api->config.scheduler));
+    const int64_t now_ms = cluster_wall_ms(api->config.cluster);
+    uint32_t seen = 0, budget = PAUSE_NAMES_CHECKED;
+    for (int has_scope = 0; has_scope < 2; has_scope++)
+        for (uint32_t i = all->count; i > 0; i--) {
+            const struct pause *pause = all->items[i - 1];
+            if (scope_is_all(&pause->owner.scope) == (has_scope != 0) || !pause_is_in_force(pause, now_ms) ||
+                pause_reach(view, scope, pause, &budget) == PAUSE_OUTSIDE)
+                continue;
             if (seen < PAUSES_SHOWN_MAX)
-                out[seen] = all[i];
+                out[seen] = (struct scheduler_pause){pause->id, pause->from_ms, pause->until_ms, pause->is_of_all};
             seen++;
         }
-    return is_all ? count : seen;
+    return seen;
 }
 
 static void write_pauses(struct json_writer *w, const struct scheduler_pause *pauses, uint32_t count)

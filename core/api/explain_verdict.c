@@ -216,7 +216,9 @@ static bool covers(const cJSON *pause, const struct pause_search *search)
         if (value == NULL || !cJSON_IsString(item) || strcmp(value, item->valuestring) != 0)
             return false;
     }
-    return is_named;
+    struct scope scope;
+    return is_named && scope_read(cJSON_GetObjectItemCaseSensitive(pause, "owner"), &scope) &&
+           scope_matches(&scope, search->job, own);
 }
 
 static bool look_at_pause(void *arg, struct bytes key, struct bytes bytes)

@@ -50,63 +50,36 @@ enum status health_list_parse(const char *text, uint32_t *ret, struct error *err
 
 /* --- pauses --- */
 
-static struct bytes copy_to(char **at, struct bytes from)
-{
-    struct bytes copy = {*at, from.size};
-    if (from.size > 0)
-        *at = mempcpy(*at, from.data, from.size);
-    return copy;
-}
-
 bool health_reader_init(struct health_reader *reader, const struct scheduler *scheduler, int64_t now_ms,
                         const struct scope *scope)
 {
-    const uint32_t count = scheduler_pauses(scheduler, now_ms, NULL, 0);
-    size_t size = count * sizeof *reader->pauses;
-    *reader = (struct health_reader){.now_ms = now_ms, .scope = scope};
-    struct scheduler_pause *listed = count > 0 ? malloc(size) : NULL;
-    if (listed == NULL)
-        return count == 0;
-    (void)scheduler_pauses(scheduler, now_ms, listed, count); /* the same number */
-    for (uint32_t i = 0; i < count; i++)
-        size += strlen(listed[i].id) + 1 + listed[i].names.size + listed[i].tags.size;
-    struct scheduler_pause *grown = realloc(listed, size);
-    if (grown == NULL) {
-        free(listed);
-        return false;
+    struct pause_table *table = scheduler_pause_table(scheduler);
+    const struct pause_list *all = pause_table_list(table);
+    *reader = (struct health_reader){.now_ms = now_ms, .scope = scope, .pauses = pause_table_ref(table)};
+    for (uint32_t i = 0; i < all->count; i++) {
+        const bool is_in_force = pause_is_in_force(all->items[i], now_ms);
+        reader->pause_count += is_in_force;
+        reader->are_all_paused |= is_in_force && all->items[i]->is_of_all;
     }
-    reader->pauses = grown;
-    char *at = (char *)(reader->pauses + count);
-    for (struct scheduler_pause *pause = reader->pauses; pause < reader->pauses + count; pause++) {
-        pause->id = copy_to(&at, (struct bytes){pause->id, strlen(pause->id) + 1}).data;
-        pause->names = copy_to(&at, pause->names);
-        pause->tags = copy_to(&at, pause->tags);
-    }
-    reader->pause_count = count;
     return true;
 }
 
 void health_reader_deinit(struct health_reader *reader)
 {
-    free(reader->pauses);
+    pause_table_unref(reader->pauses);
     reader->pauses = NULL;
     reader->pause_count = 0;
 }
 
-const struct scheduler_pause *health_pause_of(const struct health_reader *reader, struct bytes document)
+bool health_is_paused(const struct health_reader *reader, struct bytes document, struct pause_found *ret)
 {
-    char name[JOB_NAME_TEXT_SIZE];
+    struct job_label job;
     if (reader->pause_count == 0 || job_is_notifier(document))
-        return NULL;
-    struct bytes own = document_name(document);
-    (void)snprintf(name, sizeof name, "%.*s", (int)own.size, (const char *)own.data);
-    for (uint32_t i = 0; i < reader->pause_count; i++) {
-        const struct scheduler_pause *pause = &reader->pauses[i];
-        if ((pause->names.size == 0 || texts_have(pause->names, name)) &&
-            (pause->tags.size == 0 || state_document_has_tags(document, pause->tags)))
-            return pause;
-    }
-    return NULL;
+        return false;
+    job_label_of_document(document, &job);
+    const bool is_paused = pause_table_find(reader->pauses, &job, reader->now_ms, ret);
+    job_label_deinit(&job);
+    return is_paused;
 }
 
 bool job_is_disabled_by_person(const struct job_row *row)
@@ -304,15 +277,15 @@ static enum status judge_switches(struct judging *j)
     status = state_get_job(j->view, &spec.id, &job, j->err);
     if (status != STATUS_OK)
         return status;
-    const struct scheduler_pause *pause = health_pause_of(j->reader, job.document);
+    struct pause_found pause;
     j->disabled_reason = job.disabled_reason;
     if (job_is_disabled_by_person(&job)) {
         set(j->health, HEALTH_DISABLED, job.disabled_ms != 0 ? job.disabled_ms : job.updated_ms, NULL);
         say(j->health, "it runs only when it is triggered");
-    } else if (pause != NULL) {
-        set(j->health, HEALTH_PAUSED, pause->from_ms, NULL);
-        say(j->health, "a pause covers %s", pause->is_of_all ? "all jobs" : "it");
-        (void)snprintf(j->health->pause, sizeof j->health->pause, "%s", pause->id);
+    } else if (health_is_paused(j->reader, job.document, &pause)) {
+        set(j->health, HEALTH_PAUSED, pause.from_ms, NULL);
+        say(j->health, "a pause covers %s", pause.is_of_all ? "all jobs" : "it");
+        (void)snprintf(j->health->pause, sizeof j->health->pause, "%s", pause.id);
     }
     return STATUS_OK;
 }

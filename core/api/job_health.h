@@ -5,12 +5,14 @@
 
 #include "auth/caller.h"
 #include "scheduler/scheduler.h"
+#include "scheduler/pause_table.h"
 
 /* The first one that fits is the job's. */
 #define HEALTH_TABLE(X)                                                                                                \
     X(DISABLED, "disabled")                                                                                            \
-    X(PAUSED, "paused") X(HELD, "held") X(SLOW, "slow") X(FAILING, "failing") X(BLOCKED, "blocked")                    \
-        X(MISSED, "missed") X(SILENT, "silent") X(OK, "ok")
+    X(PAUSED, "paused")                                                                                                \
+    X(HELD, "held") X(SLOW, "slow") X(FAILING, "failing") X(BLOCKED, "blocked") X(MISSED, "missed")                    \
+        X(SILENT, "silent") X(OK, "ok")
 #define X(symbol, text) HEALTH_##symbol,
 enum health_state { HEALTH_TABLE(X) HEALTH_COUNT };
 #undef X
@@ -26,15 +28,16 @@ enum { SLOW_FACTOR = 3, SLOW_MIN_MS = 10000 };
 struct health_reader {
     int64_t now_ms;
     const struct scope *scope; /* of the caller; borrowed */
-    uint32_t pause_count;
-    struct scheduler_pause *pauses; /* those in force, with copies of their texts */
+    uint32_t pause_count;      /* in force */
+    bool are_all_paused;
+    struct pause_table *pauses;
 };
 /* Loop thread. False: no memory. */
 must_use bool health_reader_init(struct health_reader *reader, const struct scheduler *scheduler, int64_t now_ms,
                                  const struct scope *scope);
 void health_reader_deinit(struct health_reader *reader); /* accepts a zeroed one */
-/* The pause in force that covers the job with this stored document. NULL: none. */
-const struct scheduler_pause *health_pause_of(const struct health_reader *reader, struct bytes document);
+/* Whether a pause in force covers the job with this stored document. `ret` may be NULL. */
+bool health_is_paused(const struct health_reader *reader, struct bytes document, struct pause_found *ret);
 bool job_is_disabled_by_person(const struct job_row *row);
 
 enum { HEALTH_REASON_SIZE = 2 * ERROR_TEXT_SIZE + NODE_LIST_SIZE };

@@ -1,29 +1,19 @@
 #include "api/job_scope.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "api/jobs.h"
-#include "state/members.h"
-
-static struct bytes tags_of(const struct scope *scope)
-{
-    return (struct bytes){scope->tags, scope->tags_size};
-}
-
-static bool has_name(const struct scope *scope, const char *name)
-{
-    return strncmp(name, scope->name_prefix, strlen(scope->name_prefix)) == 0 && !job_name_is_hidden(name);
-}
+#include "state/selection.h"
 
 bool scope_has_job(struct state_view *view, uint64_t serial, const struct scope *scope)
 {
-    struct job_spec spec;
-    struct error ignored; /* whoever needs the row reports the error */
+    struct job_label job;
     if (scope_is_all(scope))
         return true;
-    return state_get_spec(view, serial, &spec, &ignored) == STATUS_OK && has_name(scope, spec.name) &&
-           state_selects_job(view, serial, (struct bytes){NULL, 0}, tags_of(scope));
+    state_get_label(view, serial, &job);
+    const bool is_in = job.name[0] != '\0' && !job_name_is_hidden(job.name) && scope_matches(scope, job.name, job.tags);
+    job_label_deinit(&job);
+    return is_in;
 }
 
 /* The execution is the last parameter of both "/executions/:execution" and "/jobs/:job/executions/:execution". */
@@ -61,19 +51,6 @@ static const char *text_of(const cJSON *object, const char *key)
 {
     const cJSON *value = cJSON_GetObjectItemCaseSensitive(object, key);
     return cJSON_IsString(value) ? value->valuestring : NULL;
-}
-
-/* The value that `tags` has for the key of "key=value"; NULL: none. */
-static const char *value_for(const cJSON *tags, const char *tag)
-{
-    char key[JOB_TAG_KEY_MAX + 1];
-    (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(tag, "="), tag);
-    return text_of(tags, key);
-}
-
-static const char *value_of(const char *tag)
-{
-    return strchr(tag, '=') + 1;
 }
 
 bool scope_has_document(const struct scope *scope, const cJSON *document)
@@ -136,57 +113,4 @@ enum status scope_check_path(const struct api *api, struct route_match *match, c
         match->params[0] = (struct bytes){id_text, strlen(id_text)};
     }
     return status;
-}
-
-/* --- pauses --- */
-
-/* Names of deleted jobs count for nothing. */
-static enum pause_reach reach_of_names(struct state_view *view, const struct scope *scope, const cJSON *jobs)
-{
-    const cJSON *job;
-    uint32_t own = 0;
-    cJSON_ArrayForEach(job, jobs) {
-        struct job_row row;
-        struct error ignored;
-        struct id id;
-        const char *name = cJSON_IsString(job) ? job->valuestring : "";
-        if (job_lookup(view, (struct bytes){name, strlen(name)}, &id, &ignored) != STATUS_OK ||
-            state_get_job(view, &id, &row, &ignored) != STATUS_OK)
-            continue;
-        if (!scope_has_job(view, row.serial, scope))
-            return PAUSE_OUTSIDE;
-        own++;
-    }
-    return own > 0 ? PAUSE_WITHIN : PAUSE_OUTSIDE;
-}
-
-enum pause_reach scope_reach(struct state_view *view, const struct scope *scope, const cJSON *pause)
-{
-    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(pause, "jobs");
-    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(pause, "tags");
-    enum pause_reach reach = scope->name_prefix[0] == '\0' ? PAUSE_WITHIN : PAUSE_BEYOND;
-    if (scope_is_all(scope))
-        return PAUSE_WITHIN;
-    if (cJSON_GetArraySize(jobs) > 0)
-        return reach_of_names(view, scope, jobs);
-    for (const char *tag = NULL; (tag = texts_next(tags_of(scope), tag)) != NULL;) {
-        const char *value = value_for(tags, tag);
-        if (value == NULL)
-            reach = PAUSE_BEYOND;
-        else if (strcmp(value, value_of(tag)) != 0)
-            return PAUSE_OUTSIDE;
-    }
-    return reach;
-}
-
-bool scope_sees_pause(struct state_view *view, const char *id, const struct scope *scope)
-{
-    struct resource_row row;
-    struct error ignored; /* the list of pauses reports it */
-    if (state_get_resource(view, RESOURCE_PAUSE, id, &row, &ignored) != STATUS_OK)
-        return false;
-    cJSON *pause = cJSON_ParseWithLength(row.document.data, row.document.size);
-    bool is_seen = pause != NULL && scope_reach(view, scope, pause) != PAUSE_OUTSIDE;
-    cJSON_Delete(pause);
-    return is_seen;
 }

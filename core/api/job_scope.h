@@ -5,7 +5,8 @@
 
 #include "api/api_internal.h"
 
-/* These read the view, unless the scope is all jobs. Notifiers, and what is not there, belong to no smaller scope. */
+/* These read the view, unless the scope is all jobs. Notifiers, and what is not there, belong to no smaller scope. A
+ * deleted job that has runs belongs where it last did. */
 bool scope_has_job(struct state_view *view, uint64_t serial, const struct scope *scope);
 bool scope_has_run(struct state_view *view, const struct id *execution, const struct scope *scope);
 /* The same for the document of a job. */
@@ -19,15 +20,5 @@ must_use enum status scope_lookup(struct state_view *view, struct bytes text, co
  * Changes check the scope again, because this state may lag. */
 must_use enum status scope_check_path(const struct api *api, struct route_match *match, char id_text[ID_TEXT_SIZE],
                                       struct error *err);
-
-/* What a pause is for a caller with this scope. */
-enum pause_reach {
-    PAUSE_WITHIN,  /* it concerns only jobs of the scope */
-    PAUSE_BEYOND,  /* it concerns others, too, but names none of them */
-    PAUSE_OUTSIDE, /* it names others, or concerns no job of the scope */
-};
-enum pause_reach scope_reach(struct state_view *view, const struct scope *scope, const cJSON *pause);
-/* The same for a stored pause. False also if it is not there. */
-bool scope_sees_pause(struct state_view *view, const char *id, const struct scope *scope);
 
 #endif

@@ -1115,11 +1115,17 @@ types:
     from?: time
     until?: time or null
     reason?: text
+    owner?: PauseOwner - who made it; it never holds a job outside of that scope
     state?: planned|active|ended
     version?: integer
     created_at?: time
     updated_at?: time
     updated_by?: text or null
+  PauseOwner:
+    is_administrator: boolean
+    team: text or null
+    name_prefix: text
+    tags: map of text
   PausePage:
     pauses: list of Pause
     next_cursor: text or null

@@ -3,8 +3,10 @@
 #include <string.h>
 
 #include "api/job_scope.h"
+#include "api/pause_reach.h"
 #include "api/resource.h"
 #include "api/resource_document.h"
+#include "state/selection.h"
 
 static const uint8_t pause_front = RESOURCE_PAUSE;
 
@@ -53,13 +55,9 @@ static bool check_jobs(const struct resource_edit *edit, struct state_view *view
     return next->errors.count == 0 || resource_refuse(next, STATUS_INVALID, false);
 }
 
-/* A pause must not stop jobs outside of the caller's scope. */
-static bool check_reach(const struct resource_edit *edit, struct state_view *view, const cJSON *pause,
-                        struct resource_next *next)
+static bool refuse_reach(const struct resource_edit *edit, struct resource_next *next)
 {
     char scope[SCOPE_TEXT_SIZE];
-    if (scope_reach(view, &edit->caller->scope, pause) == PAUSE_WITHIN)
-        return true;
     return resource_refuse(
         next,
         error_set(&next->err, STATUS_FORBIDDEN, "the pause concerns jobs outside of the scope of your token: %s",
@@ -67,27 +65,101 @@ static bool check_reach(const struct resource_edit *edit, struct state_view *vie
         false);
 }
 
-static bool exists_for(struct state_view *view, struct bytes document, const struct scope *scope)
+/* check_jobs has found each named job in the scope. */
+static bool check_tags(const struct resource_edit *edit, struct resource_next *next)
 {
-    cJSON *pause = NULL;
-    struct error ignored; /* a damaged pause is shown to nobody with a scope */
-    bool exists = json_parse(document.data, document.size, &pause, &ignored) == STATUS_OK &&
-                  scope_reach(view, scope, pause) != PAUSE_OUTSIDE;
-    cJSON_Delete(pause);
-    return exists;
+    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(edit->body, "jobs");
+    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(edit->body, "tags");
+    return cJSON_GetArraySize(jobs) > 0 || pause_tags_are_within(tags, &edit->caller->scope) ||
+           refuse_reach(edit, next);
+}
+
+/* Apply checks it again, for requests that come at the same time. */
+static bool check_team(const struct resource_edit *edit, const struct team *team, struct resource_next *next)
+{
+    const struct pause_list *all = pause_table_list(scheduler_pause_table(edit->api->config.scheduler));
+    uint32_t count = 0;
+    if (team == NULL || team->max_pauses == 0)
+        return true;
+    for (uint32_t i = 0; i < all->count; i++)
+        count += all->items[i]->until_ms > edit->now_ms && scope_is_within(&all->items[i]->owner.scope, &team->scope);
+    return count < team->max_pauses ||
+           resource_refuse(next,
+                           error_set(&next->err, STATUS_TOO_MANY,
+                                     "the team \"%s\" has %u pauses that have not ended, and its max_pauses is %u; "
+                                     "end one first",
+                                     team->name, count, team->max_pauses),
+                           false);
+}
+
+static void copy_member(struct json_writer *w, struct bytes document, const char *key)
+{
+    const struct bytes value = document_member(document, key);
+    json_key(w, key);
+    if (value.size > 0)
+        json_raw(w, value.data, value.size);
+    else
+        json_null(w);
+}
+
+/* The list of jobs comes last, so that readers of the other members need not pass it. */
+static void add_owner(struct resource_edit *edit, const struct team *team)
+{
+    static const char *const first[] = {"id", "from", "until"}, *const last[] = {"tags", "reason", "jobs"};
+    struct pause_owner owner = {edit->caller->scope, edit->caller->role == ROLE_ADMINISTRATOR, ""};
+    struct buffer plain = edit->written;
+    if (team != NULL)
+        memcpy(owner.team, team->name, sizeof owner.team);
+    buffer_init(&edit->written, ENTRY_SIZE_MAX);
+    struct json_writer w = json_writer_on(&edit->written);
+    json_object_begin(&w);
+    for (size_t i = 0; i < sizeof first / sizeof first[0]; i++)
+        copy_member(&w, buffer_bytes(&plain), first[i]);
+    json_key(&w, "owner");
+    pause_owner_write(&owner, &w);
+    for (size_t i = 0; i < sizeof last / sizeof last[0]; i++)
+        copy_member(&w, buffer_bytes(&plain), last[i]);
+    json_object_end(&w);
+    buffer_deinit(&plain);
 }
 
 static void build_new_pause(struct resource_edit *edit, struct state_view *view, struct buffer *command,
                             struct resource_next *next)
 {
+    const struct team *team = teams_of_scope(&edit->api->teams, &edit->caller->scope);
     struct id id = scheduler_new_id(edit->api->config.scheduler, edit->now_ms);
     id_format(PAUSE_ID_PREFIX, &id, edit->name);
-    if (!name_jobs(edit, view))
+    cJSON_DeleteItemFromObjectCaseSensitive(edit->body, "owner"); /* a client may send back what it got */
+    if (!name_jobs(edit, view)) {
         resource_refuse(next, error_set(&next->err, STATUS_NO_MEMORY, "out of memory"), true);
-    else if (!pause_document(edit->body, edit->name, edit->now_ms, &edit->written, &next->errors))
+    } else if (!pause_document(edit->body, edit->name, edit->now_ms, &edit->written, &next->errors)) {
         resource_refuse(next, STATUS_INVALID, true);
-    else if (check_jobs(edit, view, next) && check_reach(edit, view, edit->body, next))
+    } else if (check_jobs(edit, view, next) && check_tags(edit, next) && check_team(edit, team, next)) {
+        if (cluster_feature_level_agreed(edit->api->config.cluster) >= 3)
+            add_owner(edit, team);
         resource_put_written(edit, RESOURCE_PAUSE, NULL, command, next);
+    }
+}
+
+static bool exists_for(struct state_view *view, struct bytes document, const struct scope *scope)
+{
+    return pause_reach_of_document(view, scope, document) != PAUSE_OUTSIDE;
+}
+
+static bool check_end(const struct resource_edit *edit, struct state_view *view, struct bytes document,
+                      struct resource_next *next)
+{
+    struct pause_owner owner;
+    if (scope_is_all(&edit->caller->scope))
+        return true;
+    if (!pause_owner_read(document_member(document, "owner"), &owner) ||
+        pause_reach_of_document(view, &edit->caller->scope, document) != PAUSE_WITHIN)
+        return refuse_reach(edit, next);
+    return !owner.is_administrator ||
+           resource_refuse(next,
+                           error_set(&next->err, STATUS_FORBIDDEN,
+                                     "an administrator made this pause; only a token for all jobs can end it"),
+                           true);
 }
 
 /* DELETE ends a pause. Its row stays, because a slot that is decided late goes by the pauses of its own time. One that
@@ -95,22 +167,18 @@ static void build_new_pause(struct resource_edit *edit, struct state_view *view,
 static void build_pause(struct resource_edit *edit, struct state_view *view, const struct resource *present,
                         struct buffer *command, struct resource_next *next)
 {
-    cJSON *document = NULL;
+    enum status status = STATUS_OK;
     if (edit->action == RESOURCE_CREATE) {
         build_new_pause(edit, view, command, next);
         return;
     }
-    enum status status = json_parse(present->row.document.data, present->row.document.size, &document, &next->err);
-    struct pause_times times = pause_document_times(document);
-    bool is_allowed = status != STATUS_OK || check_reach(edit, view, document, next);
-    cJSON_Delete(document);
-    if (!is_allowed)
+    if (!check_end(edit, view, present->row.document, next))
         return;
-    if (status == STATUS_OK && times.until_ms <= edit->now_ms) {
+    if (pause_time(present->row.document, "until", INT64_MAX) <= edit->now_ms) {
         next->step = RESOURCE_DONE;
         return;
     }
-    if (status == STATUS_OK && times.from_ms < edit->now_ms)
+    if (pause_time(present->row.document, "from", 0) < edit->now_ms)
         status = pause_document_end(present->row.document, edit->now_ms, &edit->written, &next->err);
     if (status == STATUS_OK)
         resource_put_written(edit, RESOURCE_PAUSE, present, command, next);
@@ -121,18 +189,13 @@ static void build_pause(struct resource_edit *edit, struct state_view *view, con
 static enum status add_state(struct json_writer *w, struct state_view *view, const char *name, struct bytes document,
                              const struct resource_reader *reader, struct error *err)
 {
-    cJSON *json = NULL;
     (void)view;
     (void)name;
-    enum status status = json_parse(document.data, document.size, &json, err);
-    if (status != STATUS_OK)
-        return error_wrap(err, "a stored pause");
-    struct pause_times times = pause_document_times(json);
+    (void)err;
     json_member_string(w, "state",
-                       times.until_ms <= reader->now_ms  ? "ended"
-                       : times.from_ms <= reader->now_ms ? "active"
-                                                         : "planned");
-    cJSON_Delete(json);
+                       pause_time(document, "until", INT64_MAX) <= reader->now_ms ? "ended"
+                       : pause_time(document, "from", 0) <= reader->now_ms        ? "active"
+                                                                                  : "planned");
     return STATUS_OK;
 }
 

@@ -10,6 +10,7 @@
 #include "api/due_runs.h"
 #include "api/job_scope.h"
 #include "api/minutes.h"
+#include "scheduler/pause_table.h"
 
 #define MINUTE_MS INT64_C(60000)
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
@@ -280,12 +281,11 @@ static void install(struct timeline *timeline, struct timeline_query *query)
 /* When a pause of all jobs ends; 0: there is none. */
 static int64_t paused_until(const struct api *api, int64_t now_ms)
 {
-    struct scheduler_pause pauses[PAUSES_MAX];
-    uint32_t count = scheduler_pauses(api->config.scheduler, now_ms, pauses, PAUSES_MAX);
+    const struct pause_list *all = pause_table_list(scheduler_pause_table(api->config.scheduler));
     int64_t until_ms = 0;
-    for (uint32_t i = 0; i < count && i < PAUSES_MAX; i++)
-        if (pauses[i].is_of_all && pauses[i].until_ms > until_ms)
-            until_ms = pauses[i].until_ms;
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->items[i]->is_of_all && pause_is_in_force(all->items[i], now_ms) && all->items[i]->until_ms > until_ms)
+            until_ms = all->items[i]->until_ms;
     return until_ms;
 }
 

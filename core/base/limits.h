@@ -101,7 +101,12 @@ enum {
     NOTIFIERS_MAX = 100,
     TEAM_DUE_TIMES_CHECKED = 200, /* of a schedule, for min_interval */
     TEAMS_MAX = 256,              /* the team of a job is found by comparing it with each */
-    PAUSES_MAX = 1000,
+    PAUSES_MAX = 1000,            /* that have not ended: of administrators, and again of all others together */
+    PAUSES_ASSURED = 20,          /* each scope may have these when others have used up PAUSES_MAX, */
+    PAUSES_SHARED_MAX = 3000,     /* up to this many together */
+    PAUSES_ENDED_MAX = 1000,      /* with so many, each new pause displaces one that has ended */
+    PAUSE_NAMES_CHECKED = 500,    /* for the pauses in one status of the cluster, with a token for some jobs */
+    PAUSE_HOPS_MAX = 32,   /* pauses in a row that the search for a job's next run looks behind; then behind the last */
     PAUSE_JOBS_MAX = 1000, /* names in one pause */
     PAUSE_REASON_MAX = 1024,
     PAUSE_KEPT_DAYS = 7,         /* after its end: slots that are decided late go by it */

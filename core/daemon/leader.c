@@ -10,6 +10,7 @@
 #include "cluster/node.h"
 #include "secrets/variable.h"
 #include "state/members.h"
+#include "state/selection.h"
 
 static void on_changes(void *arg, const struct state_changes *changes, struct state_position applied)
 {
@@ -28,6 +29,16 @@ static void on_changes(void *arg, const struct state_changes *changes, struct st
     if (leader->trace != NULL && leader->leads)
         trace_changes(leader->trace, cluster_state(leader->cluster), changes);
     turn_switch(before);
+}
+
+void leader_read_label(void *cluster, uint64_t serial, struct job_label *ret)
+{
+    struct state_view view;
+    struct error ignored; /* the next read or write of the state reports it */
+    if (state_view_begin(cluster_state(cluster), &view, &ignored) != STATUS_OK)
+        return;
+    state_get_label(&view, serial, ret);
+    state_view_end(&view);
 }
 
 bool leader_selects_job(void *cluster, uint64_t serial, struct bytes names, struct bytes tags)

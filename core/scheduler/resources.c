@@ -1,25 +1,17 @@
-/* Calendars, locks and pauses: resources of the cluster that jobs refer to by name. */
+/* Calendars and locks, which jobs refer to by name, and what calendars and pauses do to a slot. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/json.h"
+#include "scheduler/pause_table.h"
 #include "scheduler/scheduler_internal.h"
 
-#define PAUSE_KEPT_MS ((int64_t)PAUSE_KEPT_DAYS * 86400 * 1000)
 #define SEARCH_MS ((int64_t)SCHEDULE_YEARS_MAX * 366 * 86400 * 1000)
 
 struct named_calendar {
     struct calendar *calendar;
     char name[];
-};
-
-struct pause {
-    struct pause *next;
-    int64_t from_ms, until_ms; /* INT64_MAX: it has no end */
-    bool in_flight;            /* its deletion */
-    struct buffer names, tags; /* texts; both empty: every job */
-    char id[];
 };
 
 void resources_init(struct scheduler *s)
@@ -29,13 +21,6 @@ void resources_init(struct scheduler *s)
     s->calendars_version = 1;
     s->pauses = NULL;
     s->pauses_ms = INT64_MAX;
-}
-
-static void free_pause(struct pause *pause)
-{
-    buffer_deinit(&pause->names);
-    buffer_deinit(&pause->tags);
-    free(pause);
 }
 
 void resources_deinit(struct scheduler *s)
@@ -51,11 +36,8 @@ void resources_deinit(struct scheduler *s)
         free(lock);
     map_deinit(&s->calendars);
     map_deinit(&s->locks);
-    while (s->pauses != NULL) {
-        struct pause *next = s->pauses->next;
-        free_pause(s->pauses);
-        s->pauses = next;
-    }
+    pause_table_unref(s->pauses);
+    s->pauses = NULL;
 }
 
 /* --- calendars --- */
@@ -164,167 +146,6 @@ static enum status put_lock(struct scheduler *s, const char *name, const cJSON *
     return STATUS_OK;
 }
 
-/* --- pauses --- */
-
-static void add_texts(const cJSON *list, struct buffer *out)
-{
-    const cJSON *item;
-    cJSON_ArrayForEach(item, list) {
-        if (cJSON_IsString(item) && cJSON_IsObject(list))
-            buffer_appendf(out, "%s=", item->string);
-        if (cJSON_IsString(item))
-            texts_add(out, item->valuestring);
-    }
-}
-
-static int64_t time_of(const cJSON *document, const char *key, int64_t fallback_ms)
-{
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(document, key);
-    struct error ignored;
-    int64_t ms;
-    if (!cJSON_IsString(value) ||
-        time_parse(value->valuestring, strlen(value->valuestring), &ms, &ignored) != STATUS_OK)
-        return fallback_ms;
-    return ms;
-}
-
-static void remove_pause(struct scheduler *s, const char *id)
-{
-    for (struct pause **at = &s->pauses; *at != NULL; at = &(*at)->next) {
-        struct pause *pause = *at;
-        if (strcmp(pause->id, id) != 0)
-            continue;
-        *at = pause->next;
-        free_pause(pause);
-        return;
-    }
-}
-
-static enum status put_pause(struct scheduler *s, const char *id, const cJSON *document, int64_t created_ms)
-{
-    struct pause *pause = calloc(1, sizeof *pause + strlen(id) + 1);
-    if (pause == NULL)
-        return STATUS_NO_MEMORY;
-    memcpy(pause->id, id, strlen(id) + 1);
-    buffer_init(&pause->names, JOB_DOCUMENT_MAX);
-    buffer_init(&pause->tags, JOB_DOCUMENT_MAX);
-    add_texts(cJSON_GetObjectItemCaseSensitive(document, "jobs"), &pause->names);
-    add_texts(cJSON_GetObjectItemCaseSensitive(document, "tags"), &pause->tags);
-    pause->from_ms = time_of(document, "from", created_ms);
-    pause->until_ms = time_of(document, "until", INT64_MAX);
-    if (pause->names.failed || pause->tags.failed) {
-        free_pause(pause);
-        return STATUS_NO_MEMORY;
-    }
-    remove_pause(s, id);
-    pause->next = s->pauses;
-    s->pauses = pause;
-    return STATUS_OK;
-}
-
-static bool covers(const struct scheduler *s, const struct pause *pause, uint64_t serial)
-{
-    if (pause->names.size == 0 && pause->tags.size == 0)
-        return true;
-    return s->config.selects != NULL &&
-           s->config.selects(s->config.arg, serial, buffer_bytes(&pause->names), buffer_bytes(&pause->tags));
-}
-
-bool job_is_paused(struct scheduler *s, uint64_t serial, int64_t at_ms, int64_t *ret_until_ms)
-{
-    *ret_until_ms = INT64_MAX;
-    for (const struct pause *pause = s->pauses; pause != NULL; pause = pause->next) {
-        bool is_in_force = at_ms >= pause->from_ms && at_ms < pause->until_ms;
-        if (is_in_force && covers(s, pause, serial)) {
-            *ret_until_ms = pause->until_ms;
-            return true;
-        }
-        if (at_ms < pause->from_ms && pause->from_ms < *ret_until_ms)
-            *ret_until_ms = pause->from_ms;
-    }
-    return false;
-}
-
-int64_t job_paused_ms(struct scheduler *s, uint64_t serial, int64_t from_ms, int64_t to_ms)
-{
-    int64_t paused_ms = 0, until_ms;
-    for (int64_t at_ms = from_ms; at_ms < to_ms; at_ms = until_ms) {
-        bool is_paused = job_is_paused(s, serial, at_ms, &until_ms);
-        until_ms = until_ms < to_ms ? until_ms : to_ms;
-        paused_ms += is_paused ? until_ms - at_ms : 0;
-    }
-    return paused_ms;
-}
-
-/* When the pause begins, ends, or is to be deleted. */
-static int64_t next_of_pause(const struct pause *pause, int64_t now_ms)
-{
-    if (now_ms < pause->from_ms)
-        return pause->from_ms;
-    return now_ms < pause->until_ms ? pause->until_ms : pause->until_ms + PAUSE_KEPT_MS;
-}
-
-/* False: no command can be begun now. */
-static bool delete_pause(struct scheduler *s, struct pause *pause)
-{
-    struct resource_put command = {.kind = RESOURCE_PAUSE};
-    union flight_item item = {.execution = {{0}}};
-    struct flight *flight = flight_begin(s, COMMAND_RESOURCE_DELETE);
-    if (flight == NULL)
-        return false;
-    (void)id_parse(PAUSE_ID_PREFIX, pause->id, strlen(pause->id), &item.execution); /* names of pauses are ids */
-    pause->in_flight = flight_add(flight, item);
-    memcpy(command.name, pause->id, strlen(pause->id) + 1);
-    resource_put_encode(&command, &s->arena);
-    flight_end(s, flight);
-    return true;
-}
-
-void pause_release(struct scheduler *s, const struct id *id)
-{
-    char name[ID_TEXT_SIZE];
-    id_format(PAUSE_ID_PREFIX, id, name);
-    for (struct pause *pause = s->pauses; pause != NULL; pause = pause->next)
-        if (strcmp(pause->id, name) == 0)
-            pause->in_flight = false;
-    s->pauses_ms = INT64_MIN; /* looked at anew */
-}
-
-void pauses_follow(struct scheduler *s, int64_t now_ms)
-{
-    if (s->pauses_ms > now_ms)
-        return;
-    s->pauses_ms = INT64_MAX;
-    for (struct pause *pause = s->pauses; pause != NULL; pause = pause->next) {
-        int64_t next_ms = next_of_pause(pause, now_ms);
-        if (next_ms <= now_ms && !pause->in_flight && !delete_pause(s, pause))
-            s->pauses_ms = INT64_MIN;
-        else if (next_ms > now_ms && next_ms < s->pauses_ms)
-            s->pauses_ms = next_ms;
-    }
-    runs_follow_pauses(s);
-    timers_follow_pauses(s);
-    watched_all_changed(s);
-}
-
-uint32_t scheduler_pauses(const struct scheduler *s, int64_t now_ms, struct scheduler_pause *out, uint32_t most)
-{
-    uint32_t count = 0;
-    for (const struct pause *pause = s->pauses; pause != NULL; pause = pause->next) {
-        if (now_ms < pause->from_ms || now_ms >= pause->until_ms)
-            continue;
-        if (count < most)
-            out[count] = (struct scheduler_pause){.id = pause->id,
-                                                  .from_ms = pause->from_ms,
-                                                  .until_ms = pause->until_ms,
-                                                  .names = buffer_bytes(&pause->names),
-                                                  .tags = buffer_bytes(&pause->tags),
-                                                  .is_of_all = pause->names.size == 0 && pause->tags.size == 0};
-        count++;
-    }
-    return count;
-}
-
 /* --- what a slot meets --- */
 
 bool job_is_filtered(const struct scheduler *s, const struct job *job)
@@ -333,19 +154,23 @@ bool job_is_filtered(const struct scheduler *s, const struct job *job)
            (job->rules != NULL && job->rules->given.exclude.size + job->rules->given.only.size > 0);
 }
 
+/* The answer holds until *ret_until_ms. */
+static bool calendars_refuse(struct scheduler *s, struct job *job, int64_t at_ms, int64_t *ret_until_ms)
+{
+    const struct calendar_rules *calendars = job->rules != NULL ? calendars_of(s, job->rules) : NULL;
+    *ret_until_ms = INT64_MAX;
+    return calendars != NULL && calendars->exclude_count + calendars->only_count > 0 &&
+           calendar_rules_refuse(calendars, schedule_zone(job->schedule), at_ms, ret_until_ms) >= 0;
+}
+
 enum reason job_refuses(struct scheduler *s, struct job *job, int64_t at_ms, int64_t *ret_until_ms)
 {
     int64_t until_ms;
     if (job_is_paused(s, job->serial, at_ms, ret_until_ms))
         return REASON_PAUSED;
-    if (job->rules == NULL)
-        return REASON_NONE;
-    const struct calendar_rules *calendars = calendars_of(s, job->rules);
-    if (calendars->exclude_count + calendars->only_count == 0)
-        return REASON_NONE;
-    int refused = calendar_rules_refuse(calendars, schedule_zone(job->schedule), at_ms, &until_ms);
+    const bool is_refused = calendars_refuse(s, job, at_ms, &until_ms);
     *ret_until_ms = until_ms < *ret_until_ms ? until_ms : *ret_until_ms;
-    return refused < 0 ? REASON_NONE : REASON_CALENDAR;
+    return is_refused ? REASON_CALENDAR : REASON_NONE;
 }
 
 bool job_leaves_out(struct scheduler *s, struct job *job, int64_t at_ms)
@@ -373,19 +198,35 @@ bool job_next_allowed(struct scheduler *s, const struct job *job, int64_t from_m
     return false;
 }
 
+/* Times must not go back between calls. */
+static bool pauses_refuse(struct pause_sweep *sweep, int64_t at_ms, uint32_t *hops, int64_t *ret_until_ms)
+{
+    if (!pause_sweep_to(sweep, at_ms) || sweep->from_ms > at_ms)
+        return false;
+    do
+        *ret_until_ms = sweep->until_ms;
+    while (++*hops > PAUSE_HOPS_MAX && pause_sweep_to(sweep, *ret_until_ms));
+    return true;
+}
+
 bool job_next_running(struct scheduler *s, struct job *job, int64_t slot_ms, int64_t *ret_ms)
 {
     const int64_t limit_ms = slot_ms < INT64_MAX - SEARCH_MS ? slot_ms + SEARCH_MS : INT64_MAX;
+    struct pause_sweep sweep;
     int64_t until_ms;
-    do {
-        if (job_refuses(s, job, slot_ms, &until_ms) == REASON_NONE) {
-            *ret_ms = slot_ms;
-            return true;
-        }
+    uint32_t hops = 0;
+    bool is_found = true;
+    job_sweep_begin(s, job->serial, slot_ms, &sweep);
+    while (is_found &&
+           (pauses_refuse(&sweep, slot_ms, &hops, &until_ms) || calendars_refuse(s, job, slot_ms, &until_ms))) {
         if (until_ms - 1 > slot_ms)
             slot_ms = until_ms - 1;
-    } while (slot_ms < limit_ms && job_next_slot(job, slot_ms, &slot_ms));
-    return false;
+        is_found = slot_ms < limit_ms && job_next_slot(job, slot_ms, &slot_ms);
+    }
+    pause_sweep_end(&sweep);
+    if (is_found)
+        *ret_ms = slot_ms;
+    return is_found;
 }
 
 /* --- changes --- */
@@ -395,6 +236,8 @@ static enum status put_resource(struct scheduler *s, enum resource_kind kind, co
 {
     struct error ignored;
     cJSON *document = NULL;
+    if (kind == RESOURCE_PAUSE)
+        return pause_put(s, name, row);
     if (json_parse(row->document.data, row->document.size, &document, &ignored) != STATUS_OK)
         return STATUS_NO_MEMORY; /* the API has parsed it before */
     enum status status = STATUS_OK;
@@ -402,8 +245,6 @@ static enum status put_resource(struct scheduler *s, enum resource_kind kind, co
         status = put_calendar(s, name, document);
     else if (kind == RESOURCE_LOCK)
         status = put_lock(s, name, document);
-    else if (kind == RESOURCE_PAUSE)
-        status = put_pause(s, name, document, row->created_ms);
     cJSON_Delete(document);
     return status;
 }
@@ -414,7 +255,7 @@ static void remove_resource(struct scheduler *s, enum resource_kind kind, const 
     if (kind == RESOURCE_CALENDAR)
         remove_calendar(s, name);
     if (kind == RESOURCE_PAUSE)
-        remove_pause(s, name);
+        pause_remove(s, name);
     if (lock != NULL)
         lock->capacity = 1;
 }

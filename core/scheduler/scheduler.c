@@ -346,6 +346,9 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
     case CHANGE_RESOURCE:
         must_be(resource_changed(s, change->row));
         break;
+    case CHANGE_PAUSED_NAME:
+        must_be(paused_name_changed(s, change->row));
+        break;
     case CHANGE_EVENT:
         must_be(event_changed(s, change->row));
         break;

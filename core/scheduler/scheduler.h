@@ -14,6 +14,8 @@
 
 struct scheduler;
 
+struct job_label;
+
 struct scheduler_config {
     struct zone_loader zones;
     const char *node_id; /* name of this node, which gets the runs with placement `leader`; copied */
@@ -24,9 +26,11 @@ struct scheduler_config {
     uint32_t executions_kept; /* of each job, at any age; 0: none */
     uint64_t executions_max_bytes;
     uint64_t seed; /* for execution ids; 0: from the system */
-    /* Whether the job has one of the names (texts, members.h; empty: any) and all tags. NULL: no pause or notifier that
+    /* Whether the job has one of the names (texts, members.h; empty: any) and all tags. NULL: no notifier that
      * chooses jobs applies to any. */
     bool (*selects)(void *arg, uint64_t serial, struct bytes names, struct bytes tags);
+    /* As state_get_label; `ret` is empty before. NULL: only pauses of all jobs apply. */
+    void (*read_label)(void *arg, uint64_t serial, struct job_label *ret);
     /* As teams_of_job, in the newest state. NULL: no job is in a team. */
     const struct team *(*team_of)(void *arg, const struct teams *teams, uint64_t serial);
     void *arg;
@@ -176,11 +180,12 @@ must_use bool scheduler_reload_zones(struct scheduler *scheduler, struct state_v
 struct scheduler_pause {
     const char *id;
     int64_t from_ms, until_ms; /* INT64_MAX: without end */
-    struct bytes names, tags;  /* texts, as for `selects` */
     bool is_of_all;            /* it holds every job */
 };
 uint32_t scheduler_pauses(const struct scheduler *scheduler, int64_t now_ms, struct scheduler_pause *out,
                           uint32_t most);
+/* All pauses (pause_table.h); borrowed until the next change. NULL: there is none. */
+struct pause_table *scheduler_pause_table(const struct scheduler *scheduler);
 
 /* The next retention pass begins at once, not when enough runs have ended. */
 void scheduler_sweep_soon(struct scheduler *scheduler);

@@ -263,10 +263,10 @@ struct scheduler {
     /* resources.c */
     struct map calendars, locks; /* by name */
     uint64_t calendars_version;
-    struct pause *pauses;
-    int64_t pauses_ms; /* when the next one begins, ends or is deleted; INT64_MAX: none is */
-    struct map held;   /* by serial */
-    struct map ruled;  /* by execution */
+    struct pause_table *pauses; /* NULL: there is none */
+    int64_t pauses_ms;          /* when the next one begins, ends or is deleted; INT64_MAX: none is */
+    struct map held;            /* by serial */
+    struct map ruled;           /* by execution */
     /* gate.c: runs that a pause or a lock keeps from waiting for a node; the latter by age */
     struct run_list paused, gated;
     uint64_t gate_passes;
@@ -326,7 +326,7 @@ must_use enum status ruled_follow(struct scheduler *s, struct run *run, const st
 void ruled_forget(struct scheduler *s, struct run *run);
 void ruled_clear(struct scheduler *s);
 
-/* resources.c: calendars, locks, pauses */
+/* resources.c and pauses.c: calendars, locks, pauses */
 void resources_init(struct scheduler *s);
 void resources_deinit(struct scheduler *s);
 must_use enum status resource_changed(struct scheduler *s, struct bytes change);
@@ -341,6 +341,12 @@ bool job_is_paused(struct scheduler *s, uint64_t serial, int64_t at_ms, int64_t 
 int64_t job_paused_ms(struct scheduler *s, uint64_t serial, int64_t from_ms, int64_t to_ms); /* how long of that time */
 void pauses_follow(struct scheduler *s, int64_t now_ms);      /* one may have begun or ended */
 void pause_release(struct scheduler *s, const struct id *id); /* its deletion has a result */
+must_use enum status pause_put(struct scheduler *s, const char *id, const struct resource_row *row);
+void pause_remove(struct scheduler *s, const char *id);
+must_use enum status paused_name_changed(struct scheduler *s, struct bytes change);
+struct pause_sweep;
+/* As pause_sweep_begin, for times from `from_ms` on. */
+void job_sweep_begin(struct scheduler *s, uint64_t serial, int64_t from_ms, struct pause_sweep *ret);
 /* The next slot that no calendar refuses, whatever is paused. */
 bool job_next_allowed(struct scheduler *s, const struct job *job, int64_t from_ms, int64_t *ret_ms);
 /* The first slot from slot_ms on that is neither refused nor paused. */

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "state/apply_internal.h"
+#include "state/rounds_internal.h"
 
 enum status apply_buffer_failed(struct apply *a, const struct buffer *buffer, const char *what)
 {
@@ -251,10 +251,12 @@ enum status publish_new_job(struct apply *a, const struct job_spec *spec, const 
     return publish(a, spec, marks, true);
 }
 
-static enum status forget_job(struct apply *a, uint64_t serial)
+static enum status forget_job(struct apply *a, uint64_t serial, uint32_t executions)
 {
     struct serial_key key = serial_key(serial), end = serial_key(serial + 1);
     enum status status = apply_delete(a, STATE_MARKS, KEY_BYTES(key));
+    if (!status)
+        status = deleted_job_count_runs(a, serial, executions);
     return status ? status : apply_delete_range(a, STATE_VERSIONS, KEY_BYTES(key), KEY_BYTES(end));
 }
 
@@ -270,7 +272,7 @@ enum status save_marks(struct apply *a, uint64_t serial, const struct job_marks 
 enum status store_marks(struct apply *a, uint64_t serial, const struct job_marks *marks)
 {
     if (marks->deleted && marks->active == 0)
-        return forget_job(a, serial);
+        return forget_job(a, serial, marks->executions);
     struct serial_key key = serial_key(serial);
     uint8_t row[JOB_MARKS_SIZE_MAX];
     size_t size = job_marks_encode(marks, row);

@@ -341,6 +341,8 @@ enum status forget_rules(struct apply *a, const struct job_spec *spec)
     if (!status && a->is_level_3)
         status = forget_health(a, spec->serial);
     if (!status && a->is_level_3)
+        status = deleted_job_keep(a, spec);
+    if (!status && a->is_level_3)
         status = alerts_keep_name(a, spec->serial, spec->name);
     if (!status && a->is_level_3)
         status = spec->rules.tells != 0 ? forget_alerts(a, spec->serial) : pauses_follow_name(a, spec->name, NULL);

@@ -43,7 +43,7 @@ static enum status delete_execution(struct apply *a, const struct id *id, const 
     if (!status && a->is_level_3 && execution->status != RUN_SUCCESS)
         status = round_expire(a, id_is_zero(&execution->round) ? id : &execution->round);
     if (status || !marks)
-        return status;
+        return status ? status : deleted_job_lose_run(a, serial);
     marks->executions--;
     return save_marks(a, serial, marks);
 }

@@ -158,6 +158,18 @@ must_use enum status alerts_keep_name(struct apply *a, uint64_t serial, const ch
 /* Pauses follow the job that they name. `name` NULL: it is deleted. */
 must_use enum status pauses_follow_name(struct apply *a, const char *before, const char *name);
 
+/* --- apply_pause_limits.c --- */
+
+/* For a new pause with this document. If it fits, an ended one may be deleted. */
+must_use enum status pauses_make_space(struct apply *a, struct bytes document, bool *ret_fits);
+
+/* --- apply_deleted.c --- */
+
+must_use enum status deleted_job_keep(struct apply *a, const struct job_spec *spec); /* it still has its row */
+/* The job's marks go: its last open run has ended. */
+must_use enum status deleted_job_count_runs(struct apply *a, uint64_t serial, uint32_t count);
+must_use enum status deleted_job_lose_run(struct apply *a, uint64_t serial); /* afterwards, by retention */
+
 /* --- apply_upgrade.c --- */
 
 /* Level 3 begins: makes the rows of `health` and `alerts` from what level 2 has recorded. */

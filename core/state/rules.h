@@ -117,7 +117,8 @@ must_use enum status job_tally_decode(struct bytes row, struct job_tally *ret, s
     X(VARIABLE, "variable")                                                                                            \
     X(SESSION, "session")                                                                                              \
     X(SIGN_IN_KEY, "sign_in_key")                                                                                      \
-    X(TEAM, "team") /* level 3 */
+    X(TEAM, "team") /* level 3, as the next one */                                                                     \
+    X(DELETED_JOB, "deleted_job")
 #define X(symbol, text) RESOURCE_##symbol,
 enum resource_kind { RESOURCE_TABLE(X) RESOURCE_KIND_COUNT };
 #undef X

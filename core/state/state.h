@@ -74,6 +74,9 @@ enum state_change_kind {
     /* Feature level 3 */
     CHANGE_HEALTH, /* serial, `count` = its troubles, `row` = row of health alone; empty: no trouble */
     CHANGE_ALERT,  /* key and row of alerts. The deletion of a notifier ends its alerts without such a change */
+    /* key = name of a job that pauses list; row = its new name, empty: it is deleted. It stands for the changes of
+     * their rows, which can be many and large. */
+    CHANGE_PAUSED_NAME,
 };
 struct state_change {
     enum state_change_kind kind;

@@ -205,7 +205,7 @@ static void pauses_end_and_stay(void **state)
     world.keys[1] = "once";
     ask(METHOD_POST, "/api/v1/pauses", NULL,
         "{\"jobs\":[\"report\"],\"from\":\"2026-01-01T00:00:00Z\",\"reason\":\"disk\"}");
-    expect(201, "\"jobs\":[\"report\"],\"tags\":null,");
+    expect(201, "\"tags\":null,\"reason\":\"disk\",\"jobs\":[\"report\"],");
     expect(201, "\"state\":\"active\"");
     pause_path(path);
     ask(METHOD_POST, "/api/v1/pauses", NULL,
@@ -216,7 +216,8 @@ static void pauses_end_and_stay(void **state)
     assert_non_null(strstr(world.answer.headers, "Idempotency-Replayed: true"));
     world.keys[1] = NULL;
     ask(METHOD_GET, path, NULL, NULL);
-    expect(200, "\"until\":null,\"reason\":\"disk\",\"version\":1,");
+    expect(200, "\"until\":null,");
+    expect(200, "\"version\":1,");
     ask(METHOD_DELETE, path, NULL, NULL);
     expect(204, NULL);
     ask(METHOD_GET, path, NULL, NULL);

@@ -427,6 +427,7 @@ void model_change(struct sim *sim, const struct state_change *change)
     case CHANGE_TALLY:
     case CHANGE_EVENT:
     case CHANGE_BACKFILL:
+    case CHANGE_PAUSED_NAME:
     case CHANGE_PLUGIN:
     case CHANGE_CLOCK:
     case CHANGE_HEALTH:

@@ -9,6 +9,7 @@
 #include "base/zoneinfo.h"
 #include "state/command_decode.h"
 #include "state/members.h"
+#include "state/selection.h"
 
 struct error failure;
 
@@ -84,6 +85,14 @@ static bool is_selected(void *arg, uint64_t serial, struct bytes names, struct b
     return false;
 }
 
+static void read_label(void *arg, uint64_t serial, struct job_label *ret)
+{
+    const struct sim *sim = arg;
+    for (uint32_t i = 0; i < sim->job_count; i++)
+        if (sim->jobs[i].serial == serial)
+            (void)snprintf(ret->name, sizeof ret->name, "%s", sim->jobs[i].name);
+}
+
 struct sim *sim_new(uint64_t seed)
 {
     struct store_options options = {.role = CHRONOS_STORAGE_STATE, .directory = "/", .max_readers = 8};
@@ -101,6 +110,7 @@ struct sim *sim_new(uint64_t seed)
     sim->leader = "n1";
     sim->config = (struct scheduler_config){.zones = {.load = zoneinfo_load, .nearest = zoneinfo_nearest},
                                             .selects = is_selected,
+                                            .read_label = read_label,
                                             .arg = sim,
                                             .node_id = sim->leader,
                                             .misfire_threshold_ms = SIM_MISFIRE_MS,

@@ -8,7 +8,7 @@ target_link_libraries(chronos_state_check PRIVATE chronos_flags PUBLIC chronos_s
 
 # Tests of the state machine run on both real backends.
 if(TARGET storage_lmdb AND TARGET storage_sqlite)
-  foreach(test jobs decide runs report restore sweep store random snapshot check idempotency level2 rewind rules counts follow selection audit strikes kept)
+  foreach(test jobs decide runs report restore sweep store random snapshot check idempotency level2 rewind rules counts follow selection audit strikes kept pause_limits)
     chronos_unit_test(state_${test} SOURCES test_${test}.c fixture.c USES chronos_state chronos_state_check)
     target_compile_definitions(test_state_${test} PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
     add_dependencies(test_state_${test} storage_lmdb storage_sqlite)

@@ -206,6 +206,7 @@ static void mirror_change(struct mirror *mirror, const struct state_change *chan
     case CHANGE_RESOURCE:
     case CHANGE_EVENT:
     case CHANGE_BACKFILL:
+    case CHANGE_PAUSED_NAME:
     case CHANGE_PLUGIN:
     case CHANGE_NODE:
     case CHANGE_NODE_GONE:
