@@ -19,7 +19,7 @@ chronos_module(api
     job_config_warnings.c job_finished.c job_ping.c import_order.c
     resources.c pauses.c pause_reach.c teams.c team_census.c team_rules.c resource_read.c resource_change.c resource_document.c resource_users.c
     notifiers.c notifier_health.c notifier_document.c tokens.c token_table.c
-    variables.c job_variables.c
+    variables.c job_variables.c job_uses.c resource_scope.c resource_rights.c resource_review.c notifier_scope.c
     people.c passwords.c sessions.c session_list.c session_begin.c session_oidc.c session_table.c provider_calls.c
     job_short.c job_table.c job_advice.c masks.c
   USES chronos_base chronos_yaml chronos_auth chronos_config chronos_http chronos_plugin chronos_schedule chronos_state chronos_cluster

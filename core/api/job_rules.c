@@ -6,6 +6,7 @@
 
 #include "api/job_links.h"
 #include "api/job_table.h"
+#include "api/job_uses.h"
 #include "state/members.h"
 
 enum { LISTED_BYTES_MAX = 8 * (JOB_NAME_MAX + 1) };
@@ -16,6 +17,7 @@ struct reading {
     const struct job_defaults *defaults;
     struct job_document *job;
     struct json_writer *out;
+    const cJSON *stored;
 };
 
 /* --- lists of names --- */
@@ -33,16 +35,26 @@ static bool is_name(const char *text)
 }
 
 /* Calendars and notifiers must exist. Apply checks calendars again. */
-static void check_exists(const struct reading *r, const char *key, const char *name, const char *pointer)
+static void check_use(const struct reading *r, const char *key, const char *name, const char *pointer)
 {
     const struct scheduler *scheduler = r->defaults->scheduler;
-    bool is_calendar = strcmp(key, "exclude") == 0 || strcmp(key, "only") == 0;
-    bool is_known = is_calendar                  ? scheduler_calendar(scheduler, name) != NULL
-                    : strcmp(key, "notify") == 0 ? scheduler_has_notifier(scheduler, name)
-                                                 : true;
-    if (is_known)
+    const struct job_user user = {.state = r->defaults->state,
+                                  .scope = r->defaults->scope,
+                                  .tags = field_get(r->fields, "tags"),
+                                  .stored = r->stored};
+    const enum resource_kind kind = strcmp(key, "locks") == 0    ? RESOURCE_LOCK
+                                    : strcmp(key, "notify") == 0 ? RESOURCE_NOTIFIER
+                                                                 : RESOURCE_CALENDAR;
+    const bool is_known = kind == RESOURCE_CALENDAR   ? scheduler_calendar(scheduler, name) != NULL
+                          : kind == RESOURCE_NOTIFIER ? scheduler_has_notifier(scheduler, name)
+                                                      : true;
+    struct error err;
+    if (!is_known)
+        field_errors_add(r->fields->errors, pointer, "there is no %s \"%s\"", resource_kind_name(kind), name);
+    else if (job_use_check(&user, kind, name, &err) != STATUS_OK)
+        field_errors_add(r->fields->errors, pointer, "%s", err.message);
+    else
         return;
-    field_errors_add(r->fields->errors, pointer, "there is no %s \"%s\"", is_calendar ? "calendar" : "notifier", name);
     r->fields->errors->is_of_state = true;
 }
 
@@ -57,7 +69,7 @@ static void read_name(const struct reading *r, const char *key, const cJSON *ite
     else if (texts_have(texts_of(names), item->valuestring))
         field_errors_add(errors, pointer, "\"%s\" is given twice", item->valuestring);
     else {
-        check_exists(r, key, item->valuestring, pointer);
+        check_use(r, key, item->valuestring, pointer);
         texts_add(names, item->valuestring);
     }
 }
@@ -176,7 +188,7 @@ static void check_level(const struct reading *r)
 void rules_read(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
                 struct job_document *job, struct json_writer *out)
 {
-    const struct reading reading = {document, defaults, job, out}, *r = &reading;
+    const struct reading reading = {document, defaults, job, out, stored}, *r = &reading;
     struct job_rules *rules = &job->spec.rules;
     check_level(r);
     read_bounds(r, stored);

@@ -5,12 +5,15 @@
 #include <string.h>
 
 #include "api/job_fields.h"
+#include "api/job_uses.h"
+#include "api/resource_scope.h"
 #include "base/secret_reference.h"
 #include "state/members.h"
 
 struct search {
-    const struct job_defaults *defaults;
-    struct job_document *job;
+    struct job_user user;
+    struct job_warnings *warnings; /* of a dry run, which gets them in place of errors; otherwise NULL */
+    bool allows_missing;
     struct buffer *names;
     plugin_problem_report report;
     void *arg;
@@ -35,22 +38,30 @@ static void complain(const struct search *search, const char *message)
     search->report(search->arg, place, message);
 }
 
-/* True also if the state cannot be read: apply looks again. */
-static bool exists(const struct search *search, const char *name)
+static void check_use(const struct search *search, const char *name)
 {
-    struct state_view view;
-    struct resource_row row;
-    struct error ignored;
-    if (search->defaults->state == NULL || state_view_begin(search->defaults->state, &view, &ignored) != STATUS_OK)
-        return true;
-    enum status status = state_get_resource(&view, RESOURCE_VARIABLE, name, &row, &ignored);
-    state_view_end(&view);
-    return status != STATUS_NOT_FOUND;
+    char place[ERROR_FIELD_SIZE], pointer[sizeof "/config" + ERROR_FIELD_SIZE];
+    struct error err;
+    enum status status = job_use_check(&search->user, RESOURCE_VARIABLE, name, &err);
+    if (status == STATUS_OK || (status == STATUS_NOT_FOUND && search->allows_missing))
+        return;
+    if (status == STATUS_NOT_FOUND)
+        status = error_set(
+            &err, status,
+            "there is no variable \"%.128s\"; set it first, or write $${var:%.128s} for an expansion of the shell",
+            name, name);
+    if (search->warnings != NULL && status == STATUS_NOT_FOUND) {
+        place_of(search->param, place);
+        (void)snprintf(pointer, sizeof pointer, "/config%s", place); /* fits */
+        job_warnings_add(search->warnings, pointer, "%s", err.message);
+        return;
+    }
+    complain(search, err.message);
+    search->errors->is_of_state = true;
 }
 
 static void add_name(const struct search *search, const char *name)
 {
-    char message[2 * JOB_NAME_MAX + 160], place[ERROR_FIELD_SIZE], pointer[sizeof "/config" + ERROR_FIELD_SIZE];
     if (!variable_name_is_valid(name)) {
         complain(search, "names a variable with more than 128 bytes");
         return;
@@ -62,20 +73,7 @@ static void add_name(const struct search *search, const char *name)
         return;
     }
     texts_add(search->names, name);
-    if (exists(search, name))
-        return;
-    (void)snprintf(
-        message, sizeof message,
-        "there is no variable \"%.128s\"; set it first, or write $${var:%.128s} for an expansion of the shell", name,
-        name); /* fits */
-    if (search->defaults->is_dry_run) {
-        place_of(search->param, place);
-        (void)snprintf(pointer, sizeof pointer, "/config%s", place); /* fits */
-        job_warnings_add(&search->job->warnings, pointer, "%s", message);
-        return;
-    }
-    complain(search, message);
-    search->errors->is_of_state = true;
+    check_use(search, name);
 }
 
 static void read_text(const struct search *search, const char *at)
@@ -90,23 +88,55 @@ static void read_text(const struct search *search, const char *at)
     }
 }
 
+static void read_params(struct search *search, const struct plugin_params *params)
+{
+    static_assert(JOB_NAME_MAX == 128 && JOB_VARIABLES_MAX == 100, "messages above name them");
+    for (uint32_t i = 0; i < params->count; i++) {
+        search->param = &params->items[i];
+        if (search->param->type == CHRONOS_OPTION_STRING && strstr(search->param->value.data, "${var:") != NULL)
+            read_text(search, search->param->value.data);
+    }
+}
+
 bool variables_read(const struct job_defaults *defaults, struct job_document *job, plugin_problem_report report,
                     void *arg, struct field_errors *errors)
 {
-    static_assert(JOB_NAME_MAX == 128 && JOB_VARIABLES_MAX == 100, "messages above name them");
-    struct search search = {.defaults = defaults,
-                            .job = job,
-                            .names = &job->lists[JOB_LIST_VARIABLES],
-                            .report = report,
-                            .arg = arg,
-                            .errors = errors};
+    const bool has_any = job->text.failed == STATUS_OK && strstr(job->text.data, "${var:") != NULL;
+    cJSON *document = has_any ? cJSON_ParseWithLength(job->text.data, job->text.size) : NULL;
+    struct search search = {
+        .user = {.state = defaults->state, .scope = defaults->scope, .tags = resource_tags(document)},
+        .warnings = defaults->is_dry_run ? &job->warnings : NULL,
+        .names = &job->lists[JOB_LIST_VARIABLES],
+        .report = report,
+        .arg = arg,
+        .errors = errors};
     buffer_init(search.names, JOB_DOCUMENT_MAX);
-    for (uint32_t i = 0; i < job->params.count; i++) {
-        search.param = &job->params.items[i];
-        if (search.param->type == CHRONOS_OPTION_STRING && strstr(search.param->value.data, "${var:") != NULL)
-            read_text(&search, search.param->value.data);
-    }
+    read_params(&search, &job->params);
     if (search.names->size > 0)
         job->spec.rules.variables = texts_of(search.names);
+    cJSON_Delete(document);
     return search.names->failed == STATUS_OK;
+}
+
+static void add_problem(void *arg, const char *field, const char *message)
+{
+    char pointer[sizeof "/config" + ERROR_FIELD_SIZE];
+    (void)snprintf(pointer, sizeof pointer, "/config%s", field); /* fits */
+    field_errors_add(arg, pointer, "%s", message);
+}
+
+bool variables_check_run(const struct state *state, const struct scope *scope, const cJSON *job,
+                         const struct plugin_params *params, struct field_errors *errors)
+{
+    struct buffer names;
+    struct search search = {.user = {.state = state, .scope = scope, .tags = resource_tags(job)},
+                            .allows_missing = scope_is_all(scope), /* others must not reach one that comes later */
+                            .names = &names,
+                            .report = add_problem,
+                            .arg = errors,
+                            .errors = errors};
+    buffer_init(&names, JOB_DOCUMENT_MAX);
+    read_params(&search, params);
+    buffer_deinit(&names);
+    return errors->count == 0;
 }

@@ -1,8 +1,8 @@
 #include "api/notifier_health.h"
 
-#include <stdio.h>
 #include <string.h>
 
+#include "api/notifier_scope.h"
 #include "state/members.h"
 
 enum { PREFIX_SIZE = sizeof NOTIFIER_PREFIX - 1 };
@@ -11,13 +11,9 @@ enum { PREFIX_SIZE = sizeof NOTIFIER_PREFIX - 1 };
 enum status notifier_health_read(struct state_view *view, const char *name, struct job_health *ret, struct error *err)
 {
     static const struct scope all;
-    char full[PREFIX_SIZE + JOB_NAME_TEXT_SIZE];
     struct job_row row;
     struct id id;
-    int size = snprintf(full, sizeof full, NOTIFIER_PREFIX "%.*s", JOB_NAME_MAX, name);
-    enum status status = state_find_job(view, full, (size_t)size, &id, err);
-    if (status == STATUS_OK)
-        status = state_get_job(view, &id, &row, err);
+    enum status status = notifier_get(view, name, &id, &row, err);
     return status == STATUS_OK ? job_health_read(&(struct health_reader){.scope = &all}, view, row.serial, ret, err)
                                : status;
 }
@@ -52,10 +48,26 @@ enum status notifiers_walk_health(struct state_view *view,
     return status;
 }
 
+struct failing {
+    struct json_writer w;
+    struct state_view *view;
+    const struct scope *scope;
+};
+
+static bool is_in_scope(const struct failing *failing, const char *name)
+{
+    struct job_row row;
+    struct id id;
+    struct error ignored; /* its health was just read */
+    return scope_is_all(failing->scope) || (notifier_get(failing->view, name, &id, &row, &ignored) == STATUS_OK &&
+                                            scope_has_notifier(failing->view, row.serial, failing->scope));
+}
+
 static void write_failing(void *arg, const char *name, const struct job_health *health)
 {
-    struct json_writer *w = arg;
-    if (!health_needs_attention(health->state))
+    struct failing *failing = arg;
+    struct json_writer *w = &failing->w;
+    if (!health_needs_attention(health->state) || !is_in_scope(failing, name))
         return;
     json_object_begin(w);
     json_member_string(w, "name", name);
@@ -67,9 +79,9 @@ static void write_failing(void *arg, const char *name, const struct job_health *
 enum status notifiers_write_failing(const struct health_reader *reader, struct state_view *view, struct buffer *out,
                                     struct error *err)
 {
-    struct json_writer w = json_writer_on(out);
-    json_array_begin(&w);
-    enum status status = scope_is_all(reader->scope) ? notifiers_walk_health(view, write_failing, &w, err) : STATUS_OK;
-    json_array_end(&w);
+    struct failing failing = {json_writer_on(out), view, reader->scope};
+    json_array_begin(&failing.w);
+    enum status status = notifiers_walk_health(view, write_failing, &failing, err);
+    json_array_end(&failing.w);
     return status;
 }

@@ -11,7 +11,7 @@ must_use enum status notifier_health_read(struct state_view *view, const char *n
 must_use enum status notifiers_walk_health(struct state_view *view,
                                            void (*take)(void *arg, const char *name, const struct job_health *health),
                                            void *arg, struct error *err);
-/* Appends a JSON array of those that can't deliver; an empty one for a caller with a scope. */
+/* Appends a JSON array of those in the reader's scope that can't deliver. */
 must_use enum status notifiers_write_failing(const struct health_reader *reader, struct state_view *view,
                                              struct buffer *out, struct error *err);
 

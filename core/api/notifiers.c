@@ -8,27 +8,19 @@
 #include "api/masks.h"
 #include "api/notifier_document.h"
 #include "api/notifier_health.h"
+#include "api/notifier_scope.h"
 #include "api/resource.h"
+#include "api/resource_scope.h"
 #include "api/team_rules.h"
-#include "api/resource_users.h"
 
 enum { PREFIX_SIZE = sizeof NOTIFIER_PREFIX - 1 };
 
 /* --- the type --- */
 
-static enum status find_notifier(struct state_view *view, const char *name, struct id *ret, struct error *err)
-{
-    char full[PREFIX_SIZE + JOB_NAME_TEXT_SIZE] = NOTIFIER_PREFIX;
-    memcpy(full + PREFIX_SIZE, name, strlen(name) + 1);
-    return state_find_job(view, full, strlen(full), ret, err);
-}
-
 static enum status get_notifier(struct state_view *view, const char *name, struct resource *ret, struct error *err)
 {
     struct job_row row;
-    enum status status = find_notifier(view, name, &ret->job, err);
-    if (status == STATUS_OK)
-        status = state_get_job(view, &ret->job, &row, err);
+    enum status status = notifier_get(view, name, &ret->job, &row, err);
     if (status == STATUS_OK)
         ret->row = (struct resource_row){.version = row.version,
                                          .created_ms = row.created_ms,
@@ -66,13 +58,6 @@ static enum status add_health(struct json_writer *w, struct state_view *view, co
     return STATUS_OK;
 }
 
-static void refuse(struct resource_next *next, enum status code, bool is_final)
-{
-    next->err.code = code;
-    next->step = RESOURCE_REFUSE;
-    next->is_final = is_final;
-}
-
 /* True: the executor accepts the config, or has accepted it before. */
 static bool ask_executor(struct resource_edit *edit, int64_t version, struct job_document *job,
                          struct resource_next *next)
@@ -94,9 +79,26 @@ static bool ask_executor(struct resource_edit *edit, int64_t version, struct job
         runner_validate(runner, next->executor, job->params.items, job->params.count, edit->job_name, &err);
     if (status != STATUS_OK) {
         resource_refuse_config(&err, &next->errors);
-        refuse(next, STATUS_INVALID, false);
+        resource_refuse(next, STATUS_INVALID, false);
     }
     return status == STATUS_OK;
+}
+
+/* An editor for some jobs chooses where the messages go, so from then on the notifier hears of no other jobs. */
+static void write_notifier(struct resource_edit *edit, const struct resource *present, const cJSON *stored,
+                           const struct notifier_document *document)
+{
+    const struct bytes text = buffer_bytes(&document->text);
+    const bool is_same = present != NULL && present->row.document.size == text.size &&
+                         memcmp(present->row.document.data, text.data, text.size) == 0;
+    const bool was_of_team = cJSON_HasObjectItem(stored, NOTIFIER_OF_TEAM);
+    const bool is_of_team =
+        resource_tags(document->input) != NULL && (was_of_team || (!is_same && !scope_is_all(&edit->caller->scope)));
+    buffer_append(&edit->written, text.data, text.size - is_of_team);
+    if (is_of_team)
+        buffer_append_string(&edit->written, ",\"" NOTIFIER_OF_TEAM "\":true}");
+    if (is_of_team && !was_of_team)
+        edit->reviews |= REVIEW_TAGS;
 }
 
 /* `stored`: the document of `present`, or NULL. */
@@ -104,26 +106,28 @@ static void put_notifier(struct resource_edit *edit, const struct resource *pres
                          struct notifier_document *document, struct buffer *command, struct resource_next *next)
 {
     const struct api_config *config = &edit->api->config;
+    struct caller caller = *edit->caller;
+    caller.scope = (struct scope){.tags_size = 0}; /* resource_check_rights has checked it */
     enum status status =
-        job_rights_check(edit->caller, document->job.executor, buffer_bytes(&document->text), stored, &next->err);
+        job_rights_check(&caller, document->job.executor, buffer_bytes(&document->text), stored, &next->err);
     const struct team_entrant entrant = {edit->caller, buffer_bytes(&document->text), stored};
     const struct team *team;
     bool is_new;
     if (status == STATUS_OK)
         status = team_check_entry(edit->api, &entrant, &team, &is_new, &next->err);
     if (status != STATUS_OK) {
-        refuse(next, status, false);
+        resource_refuse(next, status, false);
         return;
     }
     int64_t version = present != NULL ? present->row.version : 0;
-    buffer_append(&edit->written, document->text.data, document->text.size);
+    write_notifier(edit, present, stored, document);
     if (!ask_executor(edit, version, &document->job, next))
         return;
     struct job_put put = {.id = present != NULL ? present->job : scheduler_new_id(config->scheduler, edit->now_ms),
                           .expected_version = (uint32_t)version,
                           .mark_ms = edit->now_ms,
                           .spec = document->job.spec,
-                          .document = buffer_bytes(&document->text)};
+                          .document = buffer_bytes(&edit->written)};
     put.spec.id = put.id;
     job_put_encode(&put, command);
     next->step = RESOURCE_PROPOSE;
@@ -132,11 +136,12 @@ static void put_notifier(struct resource_edit *edit, const struct resource *pres
 static void delete_notifier(const struct resource_edit *edit, struct state_view *view, const struct resource *present,
                             struct buffer *command, struct resource_next *next)
 {
-    const struct job_delete delete = {
-        .id = present->job, .expected_version = edit->if_match[0] != '\0' ? (uint32_t)present->row.version : 0};
-    enum status status = resource_check_unused(view, LINK_NOTIFIER, "notifier", edit->name, &next->err);
+    const bool is_exact = edit->if_match[0] != '\0' || !scope_is_all(&edit->caller->scope);
+    const struct job_delete delete = {.id = present->job,
+                                      .expected_version = is_exact ? (uint32_t)present->row.version : 0};
+    enum status status = resource_check_unused(view, RESOURCE_NOTIFIER, edit->name, &edit->caller->scope, &next->err);
     if (status != STATUS_OK) {
-        refuse(next, status, false);
+        resource_refuse(next, status, false);
         return;
     }
     job_delete_encode(&delete, command);
@@ -153,6 +158,7 @@ static void build_notifier(struct resource_edit *edit, struct state_view *view, 
                                           .scheduler = config->scheduler,
                                           .feature_level = cluster_feature_level_agreed(config->cluster),
                                           .now_ms = edit->now_ms,
+                                          .scope = &edit->caller->scope,
                                           .is_dry_run = edit->dry_run,
                                           .state = cluster_state(config->cluster)};
     struct notifier_document document;
@@ -165,12 +171,12 @@ static void build_notifier(struct resource_edit *edit, struct state_view *view, 
     if (present != NULL)
         code = json_parse(present->row.document.data, present->row.document.size, &stored, &next->err);
     if (code != STATUS_OK) {
-        refuse(next, code, true);
+        resource_refuse(next, code, true);
     } else if (notifier_document_parse(edit->body, edit->name, stored, &defaults, &document, &code, &next->errors)) {
         put_notifier(edit, present, stored, &document, command, next);
         notifier_document_deinit(&document);
     } else {
-        refuse(next, code, false); /* a masked secret may stand for one that this node has not seen yet */
+        resource_refuse(next, code, false); /* a masked secret may stand for one that this node has not seen yet */
     }
     cJSON_Delete(stored);
 }
@@ -181,6 +187,9 @@ static const struct resource_type notifiers = {.noun = "notifier",
                                                .table = STATE_NAMES,
                                                .prefix = {NOTIFIER_PREFIX, PREFIX_SIZE},
                                                .most = NOTIFIERS_MAX,
+                                               .has_tags = true,
+                                               .scoped_as = RESOURCE_NOTIFIER,
+                                               .exists_for = scope_sees_resource,
                                                .get = get_notifier,
                                                .build = build_notifier,
                                                .show = show_notifier,
@@ -207,11 +216,56 @@ void handle_notifier_delete(void *arg, const struct http_request *request, const
     resource_change(arg, request, &notifiers, RESOURCE_REMOVE, match->params[0]);
 }
 
-/* The runs of its job: the messages. */
+/* --- messages --- */
+
+struct found_notifier {
+    char name[JOB_NAME_TEXT_SIZE];
+    struct id job;
+    struct job_row row; /* without its document */
+};
+
+static enum status find_in(struct state_view *view, const struct scope *scope, struct bytes name,
+                           struct found_notifier *ret, struct error *err)
+{
+    char text[SCOPE_TEXT_SIZE];
+    ret->name[0] = '\0';
+    enum status status = resource_name_read(name, ret->name) ? notifier_get(view, ret->name, &ret->job, &ret->row, err)
+                                                             : STATUS_NOT_FOUND;
+    if (status == STATUS_NOT_FOUND || (status == STATUS_OK && !scope_sees_resource(view, ret->row.document, scope)))
+        return resource_missing(&notifiers, ret->name, err);
+    if (status != STATUS_OK || scope_is_all(scope) || scope_has_notifier(view, ret->row.serial, scope))
+        return status;
+    return error_set(err, STATUS_FORBIDDEN,
+                     "the notifier \"%s\" also serves jobs outside of the scope of your token (%s)", ret->name,
+                     scope_text(scope, text));
+}
+
+/* Finds the notifier in the path, if its messages are the caller's. False: the request is answered, or comes again. */
+static bool find_own(struct api *api, const struct http_request *request, struct bytes name, struct found_notifier *ret)
+{
+    struct state_view view;
+    struct error err;
+    enum status status = state_view_begin(cluster_state(api->config.cluster), &view, &err);
+    if (status == STATUS_OK) {
+        status = find_in(&view, &api->caller.scope, name, ret, &err);
+        state_view_end(&view);
+    }
+    if (status == STATUS_OK)
+        return true;
+    if (status_http(status) >= 500 || !api_confirm(api, request))
+        answer_error(api, request->token, request->request_id, &err);
+    return false;
+}
+
+/* The runs of its job. */
 void handle_notifier_executions(void *arg, const struct http_request *request, const struct route_match *match)
 {
     char name[PREFIX_SIZE + JOB_NAME_TEXT_SIZE] = NOTIFIER_PREFIX;
+    const struct api *api = arg;
+    struct found_notifier found;
     struct route_match of_job = *match;
+    if (!scope_is_all(&api->caller.scope) && !find_own(arg, request, match->params[0], &found))
+        return;
     if (!resource_name_read(match->params[0], name + PREFIX_SIZE))
         name[PREFIX_SIZE] = '\0'; /* no job has this name */
     of_job.params[0] = (struct bytes){name, strlen(name)};
@@ -227,7 +281,7 @@ static void on_sent(struct operation *operation, const struct outcome *outcome)
     struct state_view view;
     struct buffer body;
     struct error err;
-    enum status status = operation_check(outcome, "the notifier was deleted meanwhile", &err);
+    enum status status = operation_check(outcome, "the notifier was changed or deleted meanwhile", &err);
     if (status != STATUS_OK) {
         operation_refuse(operation, &err);
         return;
@@ -246,13 +300,13 @@ static void on_sent(struct operation *operation, const struct outcome *outcome)
     operation_end(operation);
 }
 
-static void send_sample(struct api *api, const struct http_request *request, const char *name, const struct id *job,
-                        uint64_t serial)
+static void send_sample(struct api *api, const struct http_request *request, const struct found_notifier *found)
 {
     int64_t now_ms = cluster_wall_ms(api->config.cluster);
-    struct trigger_run trigger = {.job = *job,
+    struct trigger_run trigger = {.job = found->job,
                                   .execution = scheduler_new_id(api->config.scheduler, now_ms),
-                                  .reason = scheduler_waits_for(api->config.scheduler, serial)};
+                                  .reason = scheduler_waits_for(api->config.scheduler, found->row.serial),
+                                  .expected_version = scope_is_all(&api->caller.scope) ? 0 : found->row.version};
     struct idempotency key;
     struct error err;
     bool has_key = false;
@@ -270,7 +324,7 @@ static void send_sample(struct api *api, const struct http_request *request, con
         command_add_idempotency(command, &key);
     trigger_cause_encode(&(struct trigger_cause){.trigger = TRIGGER_NOTIFICATION}, command);
     operation->origin.audit =
-        audit_describe(api, "notifier.test", &(struct audit_target){"notifier", NULL, NULL, name}, NULL, NULL);
+        audit_describe(api, "notifier.test", &(struct audit_target){"notifier", NULL, NULL, found->name}, NULL, NULL);
     if (command->failed != STATUS_OK)
         status = error_set(&err, command->failed, "out of memory");
     else
@@ -283,28 +337,13 @@ void handle_notifier_test(void *arg, const struct http_request *request, const s
 {
     static const char *const known[] = {NULL};
     struct api *api = arg;
-    char name[JOB_NAME_TEXT_SIZE] = "";
-    struct state_view view;
-    struct job_row row = {.serial = 0};
-    struct id job;
+    struct found_notifier found;
     struct error err;
     enum status status = query_check(request, known, &err);
     if (status == STATUS_OK)
         status = body_check_empty(request, &err);
-    if (status == STATUS_OK)
-        status = state_view_begin(cluster_state(api->config.cluster), &view, &err);
-    if (status == STATUS_OK) {
-        status = resource_name_read(match->params[0], name) ? find_notifier(&view, name, &job, &err) : STATUS_NOT_FOUND;
-        if (status == STATUS_OK)
-            status = state_get_job(&view, &job, &row, &err);
-        state_view_end(&view);
-        if (status == STATUS_NOT_FOUND && api_confirm(api, request))
-            return;
-        if (status == STATUS_NOT_FOUND)
-            (void)resource_missing(&notifiers, name, &err); /* `status` says so already */
-    }
-    if (status == STATUS_OK)
-        send_sample(api, request, name, &job, row.serial);
-    else
+    if (status != STATUS_OK)
         answer_error(api, request->token, request->request_id, &err);
+    else if (find_own(api, request, match->params[0], &found))
+        send_sample(api, request, &found);
 }

@@ -471,6 +471,7 @@ routes:
     "200": Calendar
     "201": Calendar
     sends: ETag Location
+    refuses: 409
   DELETE /api/v1/calendars/{calendar}:
     id: deleteCalendar
     summary: Delete a calendar that no job names
@@ -496,6 +497,7 @@ routes:
     "200": Lock
     "201": Lock
     sends: ETag Location
+    refuses: 409
   DELETE /api/v1/locks/{lock}:
     id: deleteLock
     summary: Delete a lock; jobs that name it share a capacity of 1
@@ -544,6 +546,7 @@ routes:
     "200": Notifier
     "201": Notifier
     sends: ETag Location
+    refuses: 409
   DELETE /api/v1/notifiers/{notifier}:
     id: deleteNotifier
     summary: Delete a notifier that no job names
@@ -594,6 +597,7 @@ routes:
     "200": Variable
     "201": Variable
     sends: ETag Location
+    refuses: 409
   DELETE /api/v1/variables/{variable}:
     id: deleteVariable
     summary: Delete a variable that no job names
@@ -1067,12 +1071,14 @@ types:
     days?: list 0..CALENDAR_DAYS_MAX of text matching ^([0-9]{4}-)?[0-9]{2}-[0-9]{2}(/[0-9]{4}-[0-9]{2}-[0-9]{2})?$ - 2027-12-24, 12-25 (each year), or a range with "/"
     weekly?: list 0..CALENDAR_WEEKLY_MAX of Weekly
     periods?: list 0..CALENDAR_PERIODS_MAX of Period
+    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may name it; default as before, and for a new one those of the token
   Calendar:
     name: text
     timezone: text or null
     days: list of text
     weekly: list of Weekly
     periods: list of Period
+    tags?: map of text - absent if it is shared
     version?: integer
     created_at?: time
     updated_at?: time
@@ -1089,9 +1095,11 @@ types:
     next_cursor: text or null
   NewLock:
     capacity?: integer 1..LOCK_CAPACITY_MAX - runs that hold it at once; default 1
+    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may name it; default as before, and for a new one those of the token
   Lock:
     name: text
     capacity: integer
+    tags?: map of text - absent if it is shared
     holders?: list of ExecutionId
     waiters?: list of ExecutionId - the oldest first
     version?: integer
@@ -1132,7 +1140,7 @@ types:
   NewNotifier:
     description?: text 0..JOB_DESCRIPTION_MAX
     on?: list of NotifierEvent - default all but blocked
-    tags?: map 0..JOB_TAGS_MAX of text - jobs with these tags; default all jobs
+    tags?: map 0..JOB_TAGS_MAX of text - jobs with these tags; default all jobs, or those of the token
     executor?: text - http, smtp, shell or another plugin
     config?: map of any - options of the executor
     command?: text or map of any - short for executor shell and its config
@@ -1164,11 +1172,13 @@ types:
   NewVariable:
     value: text - at most 64 KiB; "********" keeps the value of a secret
     secret?: boolean - default as before; false for a new variable
+    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may name it; default as before, and for a new one those of the token
   Variable:
     name: text
     value: text - "********" for a secret
     secret: boolean
     key?: text - name of the key that has encrypted the secret
+    tags?: map of text - absent if it is shared
     version?: integer
     created_at?: time
     updated_at?: time

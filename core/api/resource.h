@@ -25,6 +25,13 @@ struct resource_reader {
 
 enum resource_action { RESOURCE_CREATE, RESOURCE_REPLACE, RESOURCE_REMOVE };
 
+/* The checks of resource_review. */
+enum resource_review {
+    REVIEW_TAGS = 1,    /* the jobs that name it have its tags */
+    REVIEW_READERS = 2, /* no config with an option for administrators reads the variable */
+    REVIEW_SHARE = 4,   /* the caller's scope may have one more */
+};
+
 struct resource_edit {
     const struct resource_type *type;
     enum resource_action action;
@@ -48,6 +55,12 @@ struct resource_edit {
     char job_name[JOB_NAME_TEXT_SIZE]; /* of a notifier, for the executor's check */
     bool is_agreed;                    /* the executor has accepted the config that was made of `agreed_version` */
     int64_t agreed_version;
+    /* Of a type with tags, for the current attempt: */
+    bool is_read_only, changes_tags; /* the caller does not manage the present one; it gets other tags */
+    unsigned reviews, passed;        /* enum resource_review: those that it needs, and those that it has passed */
+    int64_t present_version;         /* for which it has passed them; 0: there was none */
+    bool is_creating;                /* it counts for the share of the caller's scope */
+    uint32_t other_creations;        /* that were under way when its review began */
 };
 
 enum resource_step {
@@ -77,6 +90,9 @@ struct resource_type {
     enum state_table table;
     struct bytes prefix;
     uint32_t most; /* that there can be */
+    /* Its tags are its scope (resource_scope.h). Then `build` finds them checked in the body. */
+    bool has_tags;
+    enum resource_kind scoped_as;
 
     /* NOT_FOUND leaves err unchanged. Borrowed until the next read of the view. */
     enum status (*get)(struct state_view *view, const char *name, struct resource *ret, struct error *err);
@@ -111,13 +127,37 @@ must_use enum status resource_find(const struct resource_type *type, struct stat
                                    const struct scope *scope, struct resource *ret, struct error *err);
 /* NOT_FOUND with a message. */
 enum status resource_missing(const struct resource_type *type, const char *name, struct error *err);
+/* For a `build`: refuses with the message or the errors that `next` has. Returns false. */
+bool resource_refuse(struct resource_next *next, enum status code, bool is_final);
 /* False: too long for a name. */
 bool resource_name_read(struct bytes text, char out[JOB_NAME_TEXT_SIZE]);
 
+struct resource_names {
+    char (*names)[JOB_NAME_TEXT_SIZE];
+    uint32_t count;
+};
+/* The first `most` names from `from` on, in their order. Free *ret, also after an error. */
+must_use enum status resource_names_read(const struct resource_type *type, struct state_view *view, struct bytes from,
+                                         uint32_t most, struct resource_names *ret, struct error *err);
+void resource_names_deinit(struct resource_names *names);
+
+/* --- resource_rights.c, resource_review.c: for types with tags --- */
+
+/* Puts the tags into the body, and sets `is_read_only` and `changes_tags`. A request may repeat a resource that is
+ * read-only, so the caller refuses that later. False: refused. */
+bool resource_check_rights(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                           struct resource_next *next);
+bool resource_refuse_shared(const struct resource_edit *edit, struct resource_next *next); /* returns false */
+/* For a `build`: adds the tags of the body to `written`, if it has any. */
+void resource_append_tags(struct resource_edit *edit);
+/* For a `build` that deletes: CONFLICT with the names of the jobs in the scope, if any job names the resource. */
+must_use enum status resource_check_unused(struct state_view *view, enum resource_kind kind, const char *name,
+                                           const struct scope *scope, struct error *err);
+/* A scan_read; `data` is the edit. */
+enum status resource_review(void *data, struct state_view *view, struct buffer *out, struct error *err);
+
 /* --- resource_change.c --- */
 
-/* For a `build`: refuses with the message or the errors that `next` has. Returns false. */
-bool resource_refuse(struct resource_next *next, enum status code, bool is_final);
 /* The executor does not accept the config. */
 void resource_refuse_config(const struct error *err, struct field_errors *errors);
 /* For a `build`: makes the command that stores `written`, or deletes the resource if that is empty. */

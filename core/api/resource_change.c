@@ -10,6 +10,8 @@
 #include "api/audit_entry.h"
 #include "api/idempotency.h"
 #include "api/jobs.h"
+#include "api/resource_scope.h"
+#include "state/level.h"
 
 enum { BODIES_MAX = 64 << 20, HEADERS_SIZE = 320 };
 
@@ -240,6 +242,47 @@ static struct audit_entry describe(const struct resource_edit *edit, const struc
     return entry;
 }
 
+static bool is_unchanged(const struct resource_edit *edit, const struct resource *present)
+{
+    return present != NULL && edit->written.size > 0 && present->row.document.size == edit->written.size &&
+           memcmp(present->row.document.data, edit->written.data, edit->written.size) == 0;
+}
+
+/* A file that `job export` wrote for a token with a scope has the shared resources, so a request may repeat them. */
+static void build_read_only(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                            struct buffer *command, struct resource_next *next)
+{
+    edit->is_agreed = true; /* the executor has accepted the stored config */
+    edit->agreed_version = edit->version = present->row.version;
+    edit->type->build(edit, view, present, command, next);
+    edit->is_agreed = false;
+    if (next->step == RESOURCE_PROPOSE && is_unchanged(edit, present))
+        next->step = RESOURCE_DONE;
+    else
+        (void)resource_refuse_shared(edit, next); /* always false */
+}
+
+static void build_with_tags(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                            struct buffer *command, struct resource_next *next)
+{
+    const int64_t version = present != NULL ? present->row.version : 0;
+    if (version != edit->present_version)
+        edit->passed = 0;
+    edit->present_version = version;
+    edit->reviews = 0;
+    if (!resource_check_rights(edit, view, present, next))
+        return;
+    if (edit->is_read_only) {
+        build_read_only(edit, view, present, command, next);
+        return;
+    }
+    if (edit->changes_tags && resource_tags(edit->body) != NULL)
+        edit->reviews |= REVIEW_TAGS;
+    if (present == NULL && !scope_is_all(&edit->caller->scope))
+        edit->reviews |= REVIEW_SHARE;
+    edit->type->build(edit, view, present, command, next);
+}
+
 /* *ret_same_version: the version that already has this document; 0: none. */
 static void build(struct resource_edit *edit, struct buffer *command, int64_t *ret_same_version,
                   struct resource_next *next)
@@ -268,11 +311,10 @@ static void build(struct resource_edit *edit, struct buffer *command, int64_t *r
             resource.row.updated_by = (struct bytes){NULL, 0};
         }
         buffer_clear(&edit->written);
-        edit->type->build(edit, &view, present, command, next);
+        (edit->type->has_tags ? build_with_tags : edit->type->build)(edit, &view, present, command, next);
         if (next->step == RESOURCE_PROPOSE && !edit->dry_run)
             next->audit = describe(edit, present);
-        if (present != NULL && before.size == edit->written.size && before.size > 0 &&
-            memcmp(before.data, edit->written.data, before.size) == 0)
+        if (is_unchanged(edit, present))
             *ret_same_version = present->row.version;
     }
     buffer_deinit(&before);
@@ -316,6 +358,43 @@ static void propose(struct operation *operation, struct buffer *command, const s
         operation_refuse(operation, &err);
 }
 
+/* Requests that arrive together must not all find the same free place. */
+static uint32_t count_other_creations(const struct resource_edit *edit)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < API_OPERATIONS_MAX; i++) {
+        const struct operation *other = &edit->api->operations[i];
+        const struct resource_edit *its = other->used && other->discard == discard ? other->data : NULL;
+        count += its != NULL && its != edit && its->is_creating && its->type == edit->type &&
+                 scopes_are_nested(&its->caller->scope, &edit->caller->scope);
+    }
+    return count;
+}
+
+static void on_reviewed(struct operation *operation, enum status status, const struct error *err)
+{
+    struct resource_edit *edit = operation->data;
+    if (status != STATUS_OK) {
+        operation_refuse(operation, err);
+        return;
+    }
+    edit->passed |= edit->reviews;
+    attempt(operation);
+}
+
+/* Apply does not repeat the review, so it needs a state with everything that was committed before. */
+static void review(struct operation *operation)
+{
+    struct resource_edit *edit = operation->data;
+    if (!edit->is_confirmed) {
+        confirm(operation);
+        return;
+    }
+    edit->is_creating = (edit->reviews & REVIEW_SHARE) != 0 && !edit->dry_run;
+    edit->other_creations = edit->is_creating ? count_other_creations(edit) : 0;
+    scan_for(operation, resource_review, on_reviewed);
+}
+
 static void take_step(struct operation *operation, struct buffer *command, int64_t same_version,
                       struct resource_next *next)
 {
@@ -327,6 +406,8 @@ static void take_step(struct operation *operation, struct buffer *command, int64
         if (check_start(operation, next->executor, &next->params, edit->job_name, on_checked, &err) != STATUS_OK)
             operation_refuse(operation, &err);
         plugin_params_deinit(&next->params); /* frees parameters that were not taken */
+    } else if (next->step == RESOURCE_PROPOSE && (edit->reviews & ~edit->passed) != 0) {
+        review(operation);
     } else if (edit->dry_run) {
         answer_preview(operation, same_version);
     } else if (next->step == RESOURCE_DONE) {
@@ -460,10 +541,14 @@ void resource_put_written(const struct resource_edit *edit, enum resource_kind k
                           struct buffer *command, struct resource_next *next)
 {
     int64_t version = present != NULL ? present->row.version : 0;
+    /* Rights and tags come from the present version, which this node may know late. */
+    const bool has_tags =
+        edit->type->has_tags && cluster_feature_level_agreed(edit->api->config.cluster) >= LEVEL_ROUNDS;
+    const bool is_exact = has_tags || edit->if_none || edit->if_match[0] != '\0';
     struct resource_put put = {.kind = kind,
-                               .expected_version = edit->if_none               ? RESOURCE_VERSION_NONE
-                                                   : edit->if_match[0] != '\0' ? version
-                                                                               : 0,
+                               .expected_version = !is_exact         ? 0
+                                                   : present != NULL ? version
+                                                                     : RESOURCE_VERSION_NONE,
                                .document = buffer_bytes(&edit->written)};
     memcpy(put.name, edit->name, sizeof put.name);
     resource_put_encode(&put, command);
@@ -562,12 +647,4 @@ void resource_change(struct api *api, const struct http_request *request, const 
         operation_refuse(operation, &err);
     else
         attempt(operation);
-}
-
-bool resource_refuse(struct resource_next *next, enum status code, bool is_final)
-{
-    next->err.code = code;
-    next->step = RESOURCE_REFUSE;
-    next->is_final = is_final;
-    return false;
 }

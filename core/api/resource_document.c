@@ -92,7 +92,7 @@ static void write_periods(struct json_writer *w, const struct fields *fields)
 bool calendar_document(cJSON *input, const char *name, struct scheduler *scheduler, struct buffer *out,
                        struct field_errors *errors)
 {
-    static const char *const known[] = {"timezone", "days", "weekly", "periods", NULL};
+    static const char *const known[] = {"timezone", "days", "weekly", "periods", "tags", NULL};
     const struct fields fields = {.object = input, .prefix = "", .errors = errors};
     const struct zone *zone = NULL;
     struct calendar *calendar = NULL;
@@ -122,7 +122,7 @@ bool calendar_document(cJSON *input, const char *name, struct scheduler *schedul
 
 bool lock_document(cJSON *input, const char *name, struct buffer *out, struct field_errors *errors)
 {
-    static const char *const known[] = {"capacity", NULL};
+    static const char *const known[] = {"capacity", "tags", NULL};
     const struct fields fields = {.object = input, .prefix = "", .errors = errors};
     cJSON *capacity = cJSON_GetObjectItemCaseSensitive(input, "capacity");
     double number = 1;

@@ -11,7 +11,8 @@ extern const char *const resource_answer_names[];
  */
 void resource_check_name(const struct fields *fields, const char *name);
 
-/* `input` may be changed. False: `errors` has every reason. `out` gets an object that begins with the name. */
+/* `input` may be changed. False: `errors` has every reason. `out` gets an object that begins with the name. It
+ * has no tags: see resource_append_tags. */
 bool calendar_document(cJSON *input, const char *name, struct scheduler *scheduler, struct buffer *out,
                        struct field_errors *errors);
 bool lock_document(cJSON *input, const char *name, struct buffer *out, struct field_errors *errors);

@@ -24,6 +24,14 @@ enum status resource_missing(const struct resource_type *type, const char *name,
                      type->list);
 }
 
+bool resource_refuse(struct resource_next *next, enum status code, bool is_final)
+{
+    next->err.code = code;
+    next->step = RESOURCE_REFUSE;
+    next->is_final = is_final;
+    return false;
+}
+
 enum status resource_find(const struct resource_type *type, struct state_view *view, const char *name,
                           const struct scope *scope, struct resource *ret, struct error *err)
 {
@@ -96,9 +104,9 @@ static enum status read_uses(const struct resource_type *type, struct state_view
 static enum status find_or_imply(const struct resource_type *type, struct state_view *view, const char *name,
                                  const struct resource_reader *reader, struct resource *ret, struct error *err)
 {
-    enum status status = resource_find(type, view, name, &reader->scope, ret, err);
-    return status == STATUS_NOT_FOUND && type->get_implied != NULL ? type->get_implied(view, name, reader, ret, err)
-                                                                   : status;
+    if (type->get_implied != NULL && type->get(view, name, ret, err) == STATUS_NOT_FOUND)
+        return type->get_implied(view, name, reader, ret, err);
+    return resource_find(type, view, name, &reader->scope, ret, err);
 }
 
 static enum status read_one(struct api *api, const struct http_request *request, const struct resource_type *type,
@@ -156,6 +164,45 @@ void resource_get(struct api *api, const struct http_request *request, const str
         answer_error(api, request->token, request->request_id, &err);
 }
 
+/* --- names --- */
+
+struct collecting {
+    const struct bytes *prefix;
+    uint32_t most;
+    struct resource_names *found;
+};
+
+/* Rows are read afterwards, because a walk must not use the view. */
+static bool collect_name(void *arg, struct bytes key, struct bytes row)
+{
+    const struct collecting *c = arg;
+    (void)row;
+    if (key.size <= c->prefix->size || memcmp(key.data, c->prefix->data, c->prefix->size) != 0)
+        return false;
+    struct bytes name = {(const char *)key.data + c->prefix->size, key.size - c->prefix->size};
+    c->found->count += resource_name_read(name, c->found->names[c->found->count]);
+    return c->found->count < c->most;
+}
+
+enum status resource_names_read(const struct resource_type *type, struct state_view *view, struct bytes from,
+                                uint32_t most, struct resource_names *ret, struct error *err)
+{
+    uint8_t key[sizeof((struct page *)NULL)->cursor + JOB_NAME_TEXT_SIZE];
+    struct collecting collecting = {&type->prefix, most, ret};
+    memcpy(key, type->prefix.data, type->prefix.size);
+    memcpy(key + type->prefix.size, from.data, from.size);
+    *ret = (struct resource_names){.names = calloc(most, sizeof *ret->names)};
+    if (ret->names == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return state_walk_table(view, type->table, (struct bytes){key, type->prefix.size + from.size}, false, collect_name,
+                            &collecting, err);
+}
+
+void resource_names_deinit(struct resource_names *names)
+{
+    free(names->names);
+}
+
 /* --- lists --- */
 
 struct listing {
@@ -164,42 +211,38 @@ struct listing {
     struct resource_reader reader;
     struct page page;
     struct lock_uses uses;
-    uint32_t count;
-    char (*names)[JOB_NAME_TEXT_SIZE]; /* of the page, and the one behind it */
+    struct resource_names found; /* of the page, and the one behind it */
 };
 
 static void discard(void *data)
 {
     struct listing *list = data;
-    free(list->names);
+    resource_names_deinit(&list->found);
     free(list->uses.items);
     free(list);
 }
 
-/* Rows are read afterwards, because a walk must not use the view. */
-static bool collect_name(void *arg, struct bytes key, struct bytes row)
-{
-    struct listing *list = arg;
-    const struct bytes *prefix = &list->type->prefix;
-    (void)row;
-    if (key.size <= prefix->size || memcmp(key.data, prefix->data, prefix->size) != 0)
-        return false;
-    struct bytes name = {(const char *)key.data + prefix->size, key.size - prefix->size};
-    list->count += resource_name_read(name, list->names[list->count]);
-    return list->count <= list->page.limit;
-}
-
+/* A cursor is a name, so the page of a caller with a scope ends at one that exists for him. */
 static enum status collect_names(struct listing *list, struct state_view *view, struct error *err)
 {
-    uint8_t from[sizeof list->page.cursor + JOB_NAME_TEXT_SIZE];
-    const struct bytes *prefix = &list->type->prefix;
-    memcpy(from, prefix->data, prefix->size);
-    memcpy(from + prefix->size, list->page.cursor, list->page.cursor_size);
-    list->names = calloc((size_t)list->page.limit + 1, sizeof *list->names);
-    if (list->names == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    return state_walk_table(view, list->type->table, (struct bytes){from, prefix->size + list->page.cursor_size}, false,
-                            collect_name, list, err);
+    const bool hides = list->type->has_tags && !scope_is_all(&list->reader.scope);
+    const uint32_t wanted = list->page.limit + 1;
+    struct resource_names *found = &list->found;
+    struct resource resource;
+    uint32_t kept = 0;
+    enum status status =
+        resource_names_read(list->type, view, (struct bytes){list->page.cursor, list->page.cursor_size},
+                            hides ? list->type->most + wanted : wanted, found, err);
+    if (!hides)
+        return status;
+    for (uint32_t i = 0; i < found->count && kept < wanted && (status == STATUS_OK || status == STATUS_NOT_FOUND);
+         i++) {
+        status = resource_find(list->type, view, found->names[i], &list->reader.scope, &resource, err);
+        if (status == STATUS_OK)
+            memmove(found->names[kept++], found->names[i], sizeof *found->names);
+    }
+    found->count = kept;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 /* Sorts the names of locks that are in use in among those of the page. */
@@ -210,15 +253,16 @@ static void add_used_names(struct listing *list)
     (void)resource_name_read((struct bytes){list->page.cursor, list->page.cursor_size}, from); /* "": the first page */
     for (uint32_t i = lock_uses_find(&list->uses, from); i < list->uses.count; i++) {
         const char *name = list->uses.items[i].lock;
-        while (at < list->count && strcmp(list->names[at], name) < 0)
+        while (at < list->found.count && strcmp(list->found.names[at], name) < 0)
             at++;
         if (at > list->page.limit)
             return;
-        if (at < list->count && strcmp(list->names[at], name) == 0)
+        if (at < list->found.count && strcmp(list->found.names[at], name) == 0)
             continue;
-        list->count += list->count <= list->page.limit;
-        memmove(&list->names[at + 1], &list->names[at], (list->count - at - 1) * sizeof *list->names);
-        memcpy(list->names[at], name, sizeof *list->names);
+        list->found.count += list->found.count <= list->page.limit;
+        memmove(&list->found.names[at + 1], &list->found.names[at],
+                (list->found.count - at - 1) * sizeof *list->found.names);
+        memcpy(list->found.names[at], name, sizeof *list->found.names);
     }
 }
 
@@ -238,18 +282,19 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     json_key(&w, list->type->list);
     json_array_begin(&w);
     buffer_init(&item, API_ANSWER_MAX);
-    for (; status == STATUS_OK && i < list->count && i < list->page.limit && out->size < API_PAGE_BYTES; i++) {
+    for (; status == STATUS_OK && i < list->found.count && i < list->page.limit && out->size < API_PAGE_BYTES; i++) {
         buffer_clear(&item);
-        status = find_or_imply(list->type, view, list->names[i], &list->reader, &resource, err);
+        status = find_or_imply(list->type, view, list->found.names[i], &list->reader, &resource, err);
         if (status == STATUS_NOT_FOUND && !scope_is_all(&list->reader.scope)) {
             status = STATUS_OK;
             continue;
         }
         if (status == STATUS_NOT_FOUND)
-            status =
-                error_set(err, STATUS_CORRUPT, "the name of %s \"%s\" leads to none", list->type->noun, list->names[i]);
+            status = error_set(err, STATUS_CORRUPT, "the name of %s \"%s\" leads to none", list->type->noun,
+                               list->found.names[i]);
         if (status == STATUS_OK)
-            status = resource_write(list->api, view, list->type, list->names[i], &resource, &list->reader, &item, err);
+            status =
+                resource_write(list->api, view, list->type, list->found.names[i], &resource, &list->reader, &item, err);
         if (status == STATUS_OK)
             json_raw(&w, item.data, item.size);
     }
@@ -257,7 +302,7 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     if (status != STATUS_OK)
         return status;
     json_array_end(&w);
-    const char *next = i < list->count ? list->names[i] : "";
+    const char *next = i < list->found.count ? list->found.names[i] : "";
     page_write_next(&w, list->type->cursor, (struct bytes){next, strlen(next)});
     json_object_end(&w);
     return out->failed == STATUS_OK ? STATUS_OK : error_set(err, out->failed, "the answer is too large");

@@ -1,54 +1,78 @@
 #include "api/resource_users.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/codec.h"
-#include "base/names.h"
+#include "state/members.h"
 
-enum { SHOWN_MAX = 10, LISTED_MAX = 400, SERIAL_SIZE = 8 };
+enum { SERIAL_SIZE = 8 };
 
-struct users {
+struct search {
+    const char *name;
     struct link_key front; /* without a serial */
-    uint64_t serials[SHOWN_MAX];
-    uint32_t count;
+    uint32_t most;
+    struct resource_users *users;
+    enum status status;
+    struct error *err;
 };
 
-static bool collect_user(void *arg, struct bytes key, struct bytes row)
+static bool add_user(struct search *search, uint64_t serial)
 {
-    struct users *users = arg;
-    (void)row;
-    if (key.size != users->front.size + SERIAL_SIZE || memcmp(key.data, users->front.bytes, users->front.size) != 0)
-        return false;
-    if (users->count < SHOWN_MAX)
-        users->serials[users->count] = load_be64((const uint8_t *)key.data + users->front.size);
-    users->count++;
-    return true;
+    struct resource_users *users = search->users;
+    if (users->count == users->capacity) {
+        uint64_t *serials = realloc(users->serials, (2 * users->capacity + 16) * sizeof *serials);
+        if (serials == NULL) {
+            search->status = error_set(search->err, STATUS_NO_MEMORY, "out of memory");
+            return false;
+        }
+        users->serials = serials;
+        users->capacity = 2 * users->capacity + 16;
+    }
+    users->serials[users->count++] = serial;
+    return users->count < search->most;
 }
 
-enum status resource_check_unused(struct state_view *view, enum link_kind kind, const char *noun, const char *name,
-                                  struct error *err)
+static bool collect_linked(void *arg, struct bytes key, struct bytes row)
 {
-    struct users users = {.front = link_named(kind, name, 0)};
-    struct names names;
-    char listed[LISTED_MAX];
-    users.front.size -= SERIAL_SIZE;
-    enum status status = state_walk_table(view, STATE_LINKS, (struct bytes){users.front.bytes, users.front.size}, false,
-                                          collect_user, &users, err);
-    if (status != STATUS_OK || users.count == 0)
-        return status;
-    names_init(&names);
-    for (uint32_t i = 0; i < users.count && i < SHOWN_MAX; i++) {
-        struct job_spec spec;
-        status = state_get_spec(view, users.serials[i], &spec, err);
-        if (status == STATUS_OK)
-            names_add(&names, spec.name, strlen(spec.name));
-        else if (status != STATUS_NOT_FOUND)
-            return status;
-    }
-    names_list(&names, ", ", listed, sizeof listed);
-    if (users.count > SHOWN_MAX)
-        return error_set(err, STATUS_CONFLICT, "%u jobs name the %s: %s and %u more", users.count, noun, listed,
-                         users.count - SHOWN_MAX);
-    return error_set(err, STATUS_CONFLICT, "%s the %s: %s", users.count == 1 ? "a job names" : "jobs name", noun,
-                     listed);
+    struct search *search = arg;
+    const struct link_key *front = &search->front;
+    (void)row;
+    return key.size == front->size + SERIAL_SIZE && memcmp(key.data, front->bytes, front->size) == 0 &&
+           add_user(search, load_be64((const uint8_t *)key.data + front->size));
+}
+
+/* The table `links` has no rows for locks. */
+static bool collect_locking(void *arg, struct bytes key, struct bytes row)
+{
+    struct search *search = arg;
+    struct job_spec spec;
+    if (key.size != SERIAL_SIZE || memmem(row.data, row.size, search->name, strlen(search->name)) == NULL)
+        return true;
+    search->status = job_spec_decode(load_be64(key.data), row, &spec, search->err);
+    return search->status == STATUS_OK &&
+           (!texts_have(spec.rules.locks, search->name) || add_user(search, load_be64(key.data)));
+}
+
+enum status resource_users_find(struct state_view *view, enum resource_kind kind, const char *name, uint32_t most,
+                                struct resource_users *ret, struct error *err)
+{
+    const enum link_kind link = kind == RESOURCE_CALENDAR   ? LINK_CALENDAR
+                                : kind == RESOURCE_NOTIFIER ? LINK_NOTIFIER
+                                                            : LINK_VARIABLE;
+    struct search search = {.name = name, .front = link_named(link, name, 0), .most = most, .users = ret, .err = err};
+    *ret = (struct resource_users){.serials = NULL};
+    search.front.size -= SERIAL_SIZE;
+    const enum status status =
+        kind == RESOURCE_LOCK
+            ? state_walk_table(view, STATE_SCHED, (struct bytes){NULL, 0}, false, collect_locking, &search, err)
+            : state_walk_table(view, STATE_LINKS, (struct bytes){search.front.bytes, search.front.size}, false,
+                               collect_linked, &search, err);
+    return status != STATUS_OK ? status : search.status;
+}
+
+void resource_users_deinit(struct resource_users *users)
+{
+    free(users->serials);
+    *users = (struct resource_users){.serials = NULL};
 }

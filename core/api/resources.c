@@ -5,7 +5,7 @@
 
 #include "api/resource.h"
 #include "api/resource_document.h"
-#include "api/resource_users.h"
+#include "api/resource_scope.h"
 
 static const uint8_t calendar_front = RESOURCE_CALENDAR, lock_front = RESOURCE_LOCK;
 
@@ -20,7 +20,8 @@ static void build_calendar(struct resource_edit *edit, struct state_view *view, 
                            struct buffer *command, struct resource_next *next)
 {
     if (edit->action == RESOURCE_REMOVE) {
-        enum status status = resource_check_unused(view, LINK_CALENDAR, "calendar", edit->name, &next->err);
+        enum status status =
+            resource_check_unused(view, RESOURCE_CALENDAR, edit->name, &edit->caller->scope, &next->err);
         if (status != STATUS_OK) {
             resource_refuse(next, status, false);
             return;
@@ -29,6 +30,7 @@ static void build_calendar(struct resource_edit *edit, struct state_view *view, 
         resource_refuse(next, STATUS_INVALID, true);
         return;
     }
+    resource_append_tags(edit);
     resource_put_written(edit, RESOURCE_CALENDAR, present, command, next);
 }
 
@@ -38,6 +40,9 @@ static const struct resource_type calendars = {.noun = "calendar",
                                                .table = STATE_RESOURCES,
                                                .prefix = {&calendar_front, 1},
                                                .most = CALENDARS_MAX,
+                                               .has_tags = true,
+                                               .scoped_as = RESOURCE_CALENDAR,
+                                               .exists_for = scope_sees_resource,
                                                .get = get_calendar,
                                                .build = build_calendar};
 
@@ -52,10 +57,12 @@ static void build_lock(struct resource_edit *edit, struct state_view *view, cons
                        struct buffer *command, struct resource_next *next)
 {
     (void)view;
-    if (edit->action == RESOURCE_REMOVE || lock_document(edit->body, edit->name, &edit->written, &next->errors))
-        resource_put_written(edit, RESOURCE_LOCK, present, command, next);
-    else
+    if (edit->action != RESOURCE_REMOVE && !lock_document(edit->body, edit->name, &edit->written, &next->errors)) {
         resource_refuse(next, STATUS_INVALID, true);
+        return;
+    }
+    resource_append_tags(edit);
+    resource_put_written(edit, RESOURCE_LOCK, present, command, next);
 }
 
 static void write_ids(struct json_writer *w, const char *key, const struct lock_uses *uses, const char *name,
@@ -112,6 +119,9 @@ static const struct resource_type locks = {.noun = "lock",
                                            .table = STATE_RESOURCES,
                                            .prefix = {&lock_front, 1},
                                            .most = LOCKS_MAX,
+                                           .has_tags = true,
+                                           .scoped_as = RESOURCE_LOCK,
+                                           .exists_for = scope_sees_resource,
                                            .get = get_lock,
                                            .get_implied = get_used_lock,
                                            .build = build_lock,

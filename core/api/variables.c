@@ -6,18 +6,11 @@
 
 #include "api/job_fields.h"
 #include "api/resource.h"
-#include "api/resource_users.h"
+#include "api/resource_scope.h"
 #include "base/scalar.h"
 #include "base/secret_reference.h"
 
 static const uint8_t front = RESOURCE_VARIABLE;
-
-static void refuse(struct resource_next *next, enum status code, bool is_final)
-{
-    next->err.code = code;
-    next->step = RESOURCE_REFUSE;
-    next->is_final = is_final;
-}
 
 static enum status get_variable(struct state_view *view, const char *name, struct resource *ret, struct error *err)
 {
@@ -45,7 +38,7 @@ static void check_name(const struct fields *fields, const char *name)
 static void read_wanted(const struct resource_edit *edit, const struct variable *before, struct wanted *ret,
                         struct field_errors *errors)
 {
-    static const char *const known[] = {"value", "secret", NULL}, *const nothing[] = {NULL};
+    static const char *const known[] = {"value", "secret", "tags", NULL}, *const nothing[] = {NULL};
     static const char *const of_answers[] = {"name", "version", "created_at", "updated_at", "updated_by", "key", NULL};
     const struct field_names names = {.known = known, .more = nothing, .silent = of_answers};
     const struct fields fields = {.object = edit->body, .prefix = "", .errors = errors};
@@ -67,14 +60,11 @@ static void read_wanted(const struct resource_edit *edit, const struct variable 
         field_refuse(&fields, "secret", "can become false only with the value, which the server does not show");
 }
 
-/* Whether the stored document can stay as it is: each encryption of the same value gives another text. */
-static bool is_same(const struct resource_edit *edit, const struct wanted *wanted, const struct variable *before,
-                    const char *value)
+/* Then the stored document can stay as it is: each encryption of the same value gives another text. */
+static bool has_current_key(const struct resource_edit *edit, const struct variable *before)
 {
     char key[SECRET_KEY_NAME_SIZE];
-    bool is_current = keyring_current(edit->api->config.keys, key) && strcmp(key, before->key) == 0;
-    return before->is_secret && wanted->is_secret && is_current &&
-           (wanted->keeps_value || strcmp(value, wanted->value) == 0);
+    return keyring_current(edit->api->config.keys, key) && strcmp(key, before->key) == 0;
 }
 
 static enum status write_wanted(struct resource_edit *edit, const struct resource *present, const struct wanted *wanted,
@@ -88,15 +78,19 @@ static enum status write_wanted(struct resource_edit *edit, const struct resourc
     buffer_append_string(&value, ""); /* it may be read without a stored one */
     if (present != NULL)
         status = variable_read(keys, edit->name, present->row.document, &before, &value, err);
-    if (status != STATUS_OK && !wanted->keeps_value) { /* a new value replaces one that this node cannot read */
-        before.key[0] = '\0';
-        status = STATUS_OK;
-    }
-    if (status == STATUS_OK && is_same(edit, wanted, &before, value.data != NULL ? value.data : ""))
+    const bool is_same = present != NULL && status == STATUS_OK && !edit->changes_tags &&
+                         before.is_secret == wanted->is_secret &&
+                         (wanted->keeps_value || strcmp(value.data != NULL ? value.data : "", wanted->value) == 0);
+    if (!is_same && edit->caller->role != ROLE_ADMINISTRATOR)
+        edit->reviews |= REVIEW_READERS;
+    if (is_same && (!before.is_secret || has_current_key(edit, &before))) {
         buffer_append(&edit->written, present->row.document.data, present->row.document.size);
-    else if (status == STATUS_OK)
+    } else if (status == STATUS_OK || !wanted->keeps_value) { /* a new value replaces one that this node cannot read */
         status = variable_write(keys, edit->name, wanted->keeps_value ? value.data : wanted->value, wanted->is_secret,
                                 &edit->written, err);
+        if (status == STATUS_OK)
+            resource_append_tags(edit);
+    }
     if (value.data != NULL)
         explicit_bzero(value.data, value.size);
     buffer_deinit(&value);
@@ -111,7 +105,7 @@ static void build_new(struct resource_edit *edit, const struct resource *present
     enum status status =
         present != NULL ? variable_look(edit->name, present->row.document, &before, &next->err) : STATUS_OK;
     if (status != STATUS_OK) {
-        refuse(next, status, true);
+        resource_refuse(next, status, true);
         return;
     }
     read_wanted(edit, &before, &wanted, &next->errors);
@@ -120,9 +114,9 @@ static void build_new(struct resource_edit *edit, const struct resource *present
     if (status == STATUS_NOT_FOUND) /* of the key */
         field_errors_add(&next->errors, "/secret", "%s; see docs/security.md", next->err.message);
     if (next->errors.count > 0)
-        refuse(next, STATUS_INVALID, false); /* the variable may be newer than this node's state */
+        resource_refuse(next, STATUS_INVALID, false); /* the variable may be newer than this node's state */
     else if (status != STATUS_OK)
-        refuse(next, status, true);
+        resource_refuse(next, status, true);
     else
         resource_put_written(edit, RESOURCE_VARIABLE, present, command, next);
 }
@@ -134,11 +128,11 @@ static void build_variable(struct resource_edit *edit, struct state_view *view, 
         build_new(edit, present, command, next);
         return;
     }
-    enum status status = resource_check_unused(view, LINK_VARIABLE, "variable", edit->name, &next->err);
+    enum status status = resource_check_unused(view, RESOURCE_VARIABLE, edit->name, &edit->caller->scope, &next->err);
     if (status == STATUS_OK)
         resource_put_written(edit, RESOURCE_VARIABLE, present, command, next);
     else
-        refuse(next, status, false);
+        resource_refuse(next, status, false);
 }
 
 /* --- answers --- */
@@ -167,6 +161,9 @@ static const struct resource_type variables = {.noun = "variable",
                                                .table = STATE_RESOURCES,
                                                .prefix = {&front, 1},
                                                .most = VARIABLES_MAX,
+                                               .has_tags = true,
+                                               .scoped_as = RESOURCE_VARIABLE,
+                                               .exists_for = scope_sees_resource,
                                                .get = get_variable,
                                                .build = build_variable,
                                                .show = show_variable};

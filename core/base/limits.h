@@ -99,6 +99,10 @@ enum {
     LOCKS_MAX = 1000,    /* with a capacity of their own */
     LOCK_CAPACITY_MAX = 1000,
     NOTIFIERS_MAX = 100,
+    /* An editor for some jobs creates this part of the calendars, locks, notifiers and variables. */
+    SCOPE_SHARES = 10,
+    /* If more jobs name a notifier that no such editor has changed, its messages are in no scope. */
+    NOTIFIER_USERS_CHECKED_MAX = 100,
     TEAM_DUE_TIMES_CHECKED = 200, /* of a schedule, for min_interval */
     TEAMS_MAX = 256,              /* the team of a job is found by comparing it with each */
     PAUSES_MAX = 1000,            /* that have not ended: of administrators, and again of all others together */

@@ -191,22 +191,29 @@ static const struct flag test_flags[] = {WAIT, END};
         "file", 'f', FLAG_LIST, "FILE", "YAML or JSON file that replaces it; - is standard input; repeatable"          \
     }
 
+#define SCOPE_FLAGS                                                                                                    \
+    {"tag", 0, FLAG_LIST, "KEY=VALUE",                                                                                 \
+     "only jobs with this tag may name it; repeatable (default: as it was, or those of the token)"},                   \
+    {                                                                                                                  \
+        "shared", 0, FLAG_SWITCH, NULL, "remove its tags, so that all jobs may name it"                                \
+    }
+
 static const struct flag calendar_flags[] = {
     {"add", 0, FLAG_SWITCH, NULL, "add to what the calendar has, instead of replacing it"},
     {"timezone", 0, FLAG_TEXT, "ZONE", "such as Europe/Berlin (default: that of each job)"},
+    SCOPE_FLAGS,
     DOCUMENTS,
     CHECK_ONLY,
     END,
 };
 static const struct flag lock_flags[] = {
-    {"capacity", 0, FLAG_NUMBER, "N", "the same as the operand"},
-    DOCUMENTS,
-    CHECK_ONLY,
-    END,
+    {"capacity", 0, FLAG_NUMBER, "N", "the same as the operand"}, SCOPE_FLAGS, DOCUMENTS, CHECK_ONLY, END,
 };
 static const struct flag variable_flags[] = {
     {"secret", 0, FLAG_SWITCH, NULL, "encrypt the value and show it to nobody (default: as it was)"},
     {"from-file", 0, FLAG_TEXT, "FILE", "file with the value; the end of its last line does not belong to it"},
+    {"keep-value", 0, FLAG_SWITCH, NULL, "read no value, and change only the rest"},
+    SCOPE_FLAGS,
     CHECK_ONLY,
     END,
 };
@@ -622,6 +629,7 @@ static const struct command commands[] = {
      "Examples:\n"
      "  chronosctl variable set DB_HOST db.example.org\n"
      "  chronosctl variable set DB_PASSWORD --secret < password.txt\n"
+     "  chronosctl variable set DB_PASSWORD --keep-value --tag team=backend\n"
      "  chronosctl job update nightly --env 'PGPASSWORD=${var:DB_PASSWORD}'\n"},
     {"variable", "delete", "VARIABLE...", 1, ARGUMENTS_MAX, NULL, run_resource_delete,
      "Delete variables that no job uses",

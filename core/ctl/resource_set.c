@@ -45,6 +45,8 @@ static int set_from_files(struct invocation *invocation, enum kind kind)
     const struct arguments *arguments = &invocation->arguments;
     const char *name = arguments->operand_count > 0 ? arguments->operands[0] : NULL;
     struct manifest manifest;
+    if (kind != KIND_NOTIFIER && resource_has_scope_flags(arguments))
+        return complain_usage("-f replaces the whole %s: write its tags into the file", kinds[kind].noun);
     int code = read_manifest(invocation, kind, name == NULL, &manifest);
     if (code != EXIT_CODE_OK)
         return code;
@@ -66,7 +68,7 @@ static int set_from_files(struct invocation *invocation, enum kind kind)
 
 /* --- from the command line --- */
 
-/* The present document without the members that only answers have, or an empty one. */
+/* The present document without the members that only answers have, or an empty one; with the tags of the flags. */
 static int get_document(struct invocation *invocation, enum kind kind, cJSON **ret, char etag[128])
 {
     const char *name = invocation->arguments.operands[0];
@@ -77,7 +79,12 @@ static int get_document(struct invocation *invocation, enum kind kind, cJSON **r
         *ret = cJSON_CreateObject();
     job_strip(*ret);
     cJSON_DeleteItemFromObjectCaseSensitive(*ret, "name");
-    return *ret != NULL ? EXIT_CODE_OK : no_memory();
+    if (*ret == NULL)
+        return no_memory();
+    code = kind != KIND_NOTIFIER ? resource_put_scope(&invocation->arguments, *ret) : EXIT_CODE_OK;
+    if (code != EXIT_CODE_OK)
+        cJSON_Delete(*ret);
+    return code;
 }
 
 static int check_operands(const struct invocation *invocation, enum kind kind, const char *example)
@@ -118,7 +125,8 @@ int run_calendar_set(struct invocation *invocation)
     if (file)
         return set_from_files(invocation, KIND_CALENDAR);
     int code = check_operands(invocation, KIND_CALENDAR, "holidays 12-25 2027-01-01");
-    if (code == EXIT_CODE_OK && arguments->operand_count < 2 && !arguments_has(arguments, "timezone"))
+    if (code == EXIT_CODE_OK && arguments->operand_count < 2 && !arguments_has(arguments, "timezone") &&
+        !resource_has_scope_flags(arguments))
         code = complain_usage("calendar set needs days: 12-25, 2027-12-24/2028-01-02 or \"MON-FRI 22:00-06:00\", say");
     if (code == EXIT_CODE_OK)
         code = get_document(invocation, KIND_CALENDAR, &calendar, etag);
@@ -164,6 +172,8 @@ int run_lock_set(struct invocation *invocation)
         code = get_document(invocation, KIND_LOCK, &lock, etag);
     if (code != EXIT_CODE_OK)
         return code;
+    if (operand == NULL && !arguments_has(arguments, "capacity") && resource_has_scope_flags(arguments))
+        capacity = member_int(lock, "capacity", 1);
     (void)snprintf(more, sizeof more, "capacity %" PRId64, capacity);
     code = put(lock, "capacity", cJSON_CreateNumber((double)capacity))
                ? resource_store(invocation, KIND_LOCK, arguments->operands[0], etag, lock, more)

@@ -7,6 +7,7 @@
 
 #include "base/json.h"
 #include "ctl/executions.h"
+#include "ctl/job_flags.h"
 #include "ctl/jobs.h"
 #include "ctl/resolve.h"
 #include "ctl/rest.h"
@@ -135,6 +136,16 @@ static void append_name(struct invocation *invocation, const cJSON *row)
     buffer_append_char(&invocation->out, '\n');
 }
 
+/* Notifiers and pauses have a column for their tags anyway. */
+static bool needs_tags(enum kind kind, const cJSON *rows)
+{
+    const cJSON *row;
+    cJSON_ArrayForEach(row, rows)
+        if (kind < KIND_NOTIFIER && cJSON_HasObjectItem(row, "tags"))
+            return true;
+    return false;
+}
+
 static int show_table(struct invocation *invocation, const cJSON *rows)
 {
     const enum kind kind = resource_kind(invocation);
@@ -147,10 +158,19 @@ static int show_table(struct invocation *invocation, const cJSON *rows)
     };
     struct table table;
     const cJSON *row;
-    table_init(&table, headers[kind]);
+    const bool has_tags = needs_tags(kind, rows);
+    const char *columns[sizeof headers[0] / sizeof headers[0][0]] = {NULL};
+    size_t count = 0;
+    for (; headers[kind][count] != NULL; count++)
+        columns[count] = headers[kind][count];
+    columns[count] = has_tags ? "TAGS" : NULL;
+    table_init(&table, columns);
     table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : CELL_WIDTH_MAX;
-    cJSON_ArrayForEach(row, rows)
+    cJSON_ArrayForEach(row, rows) {
         add_row(invocation, &table, kind, row);
+        if (has_tags)
+            joined_cell(&table, row, "tags", "shared");
+    }
     return invocation_table(invocation, &table);
 }
 
@@ -226,14 +246,34 @@ static int show_one(struct invocation *invocation, const cJSON *resource)
     return EXIT_CODE_OK;
 }
 
+/* *ret NULL: the token may not read them, because the notifier also serves other jobs. */
+static int get_messages(struct invocation *invocation, const char *name, cJSON **ret)
+{
+    struct buffer path;
+    struct response response;
+    struct error err;
+    int code = EXIT_CODE_OK;
+    *ret = NULL;
+    api_path(&path, kinds[KIND_NOTIFIER].list, name, "/executions");
+    buffer_appendf(&path, "?limit=%d", MESSAGES_SHOWN);
+    enum status status =
+        client_call(invocation->client, &(struct request){.method = "GET", .path = path.data}, &response, &err);
+    buffer_deinit(&path);
+    if (status != STATUS_OK)
+        return complain_error(NULL, &err);
+    if (response.status == 200)
+        code = rest_parse(invocation, NULL, &response, ret);
+    else if (response.status != 403)
+        code = problem_report(&invocation->arguments, NULL, client_server(invocation->client), &response);
+    response_deinit(&response);
+    return code;
+}
+
 /* The newest messages of a notifier. */
 static int show_messages(struct invocation *invocation, const char *name)
 {
-    struct buffer path;
     cJSON *answer;
-    api_path(&path, kinds[KIND_NOTIFIER].list, name, "/executions");
-    int code = rest_list(invocation, path.data, "executions", MESSAGES_SHOWN, &answer);
-    buffer_deinit(&path);
+    int code = get_messages(invocation, name, &answer);
     if (code != EXIT_CODE_OK)
         return code;
     const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "executions");
@@ -361,7 +401,27 @@ int run_pause_delete(struct invocation *invocation)
     return code;
 }
 
-/* --- results of set --- */
+/* --- set --- */
+
+bool resource_has_scope_flags(const struct arguments *arguments)
+{
+    return arguments_has(arguments, "tag") || arguments_switch(arguments, "shared", false);
+}
+
+int resource_put_scope(const struct arguments *arguments, cJSON *document)
+{
+    struct error err;
+    if (!arguments_switch(arguments, "shared", false))
+        return job_flags_tags(arguments, document, &err) == STATUS_OK ? EXIT_CODE_OK
+                                                                      : complain_usage("%s", err.message);
+    if (arguments_has(arguments, "tag"))
+        return complain_usage("--tag and --shared exclude each other");
+    cJSON_DeleteItemFromObjectCaseSensitive(document, "tags");
+    if (cJSON_AddObjectToObject(document, "tags") != NULL)
+        return EXIT_CODE_OK;
+    complain(NULL, "out of memory");
+    return EXIT_CODE_REFUSED;
+}
 
 int resource_store(struct invocation *invocation, enum kind kind, const char *name, const char *etag,
                    const cJSON *document, const char *more)

@@ -23,6 +23,11 @@ int resource_store(struct invocation *invocation, enum kind kind, const char *na
 /* "etl-*, team=backend", or "all" (tokens.c). Both may be NULL. */
 void scope_cell(struct table *table, const char *prefix, const cJSON *tags);
 
+/* Whether the command line has --tag or --shared. */
+bool resource_has_scope_flags(const struct arguments *arguments);
+/* Puts the tags of these flags into the document. Returns an exit code. */
+int resource_put_scope(const struct arguments *arguments, cJSON *document);
+
 /* One line about a pause: `pause pause_... begins now: all jobs, until ...`. */
 int show_pause(struct invocation *invocation, const cJSON *pause, const char *what);
 

@@ -67,17 +67,32 @@ static int read_value(const char *name, const char *path, bool is_secret, struct
     return EXIT_CODE_OK;
 }
 
+/* Without flags for them, the server keeps the tags. */
 static int store(struct invocation *invocation, const char *name, const char *etag, const char *value, bool is_secret)
 {
+    const struct arguments *arguments = &invocation->arguments;
     cJSON *document = cJSON_CreateObject();
     int code = EXIT_CODE_REFUSED;
-    if (cJSON_AddStringToObject(document, "value", value) != NULL &&
-        cJSON_AddBoolToObject(document, "secret", is_secret) != NULL)
-        code = resource_store(invocation, KIND_VARIABLE, name, etag, document, is_secret ? "secret" : NULL);
-    else
+    if (cJSON_AddStringToObject(document, "value", value) == NULL ||
+        cJSON_AddBoolToObject(document, "secret", is_secret) == NULL)
         complain(NULL, "out of memory");
+    else
+        code = strcmp(arguments->command->name, "set") == 0 ? resource_put_scope(arguments, document) : EXIT_CODE_OK;
+    if (code == EXIT_CODE_OK)
+        code = resource_store(invocation, KIND_VARIABLE, name, etag, document, is_secret ? "secret" : NULL);
     cJSON_Delete(document);
     return code;
+}
+
+/* The server shows the mask for a secret, and takes it for the stored value. */
+static int keep_value(struct invocation *invocation, const char *name, const char *etag, const cJSON *present,
+                      bool is_secret)
+{
+    const char *value = member_string(present, "value");
+    if (value != NULL)
+        return store(invocation, name, etag, value, is_secret);
+    complain(NULL, "there is no variable \"%s\" whose value could be kept", name);
+    return EXIT_CODE_NOT_FOUND;
 }
 
 int run_variable_set(struct invocation *invocation)
@@ -88,13 +103,20 @@ int run_variable_set(struct invocation *invocation)
     char etag[128];
     cJSON *present;
     struct buffer text;
+    const bool keeps_value = arguments_switch(arguments, "keep-value", false);
     if (value != NULL && path != NULL)
         return complain_usage("a value and --from-file exclude each other");
+    if (keeps_value && (value != NULL || path != NULL))
+        return complain_usage("a value and --keep-value exclude each other");
     int code = resource_find(invocation, KIND_VARIABLE, name, &present, etag);
     if (code != EXIT_CODE_OK)
         return code;
     bool is_secret = arguments_switch(arguments, "secret", member_true(present, "secret"));
+    if (keeps_value)
+        code = keep_value(invocation, name, etag, present, is_secret);
     cJSON_Delete(present);
+    if (keeps_value)
+        return code;
     if (value != NULL && is_secret)
         return complain_usage(
             "%s is a secret, and other users can read the command line; leave the value out and give it "

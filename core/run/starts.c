@@ -34,6 +34,8 @@ static void start(struct runner *runner, struct attempt *attempt, uint64_t seria
         cannot_start(runner, attempt, err.message);
         return;
     }
+    variables_withhold(&attempt->variables,
+                       &(struct variables_user){.state = cluster_state(runner->cluster), .job = attempt->job});
     struct instance *instance = instance_find(runner, attempt->job->executor);
     if (instance == NULL) {
         (void)error_set(&err, STATUS_EXECUTOR_UNKNOWN, "this node has no executor \"%s\"", attempt->job->executor);

@@ -72,6 +72,55 @@ enum status variables_take(const struct state *state, struct bytes names, struct
     return status;
 }
 
+/* --- scopes --- */
+
+static const char withheld[] = "-"; /* in place of a document */
+
+/* The present tags count, also for a run of an older version. A deleted job has those of its run's version. */
+static bool job_has_tags(const struct state *state, const struct job *job, struct bytes tags)
+{
+    struct state_view view;
+    struct job_spec spec;
+    struct bytes document;
+    struct error ignored; /* the run gets no value */
+    if (state_view_begin(state, &view, &ignored) != STATUS_OK)
+        return false;
+    const bool has =
+        state_get_spec(&view, job->key.serial, &spec, &ignored) != STATUS_NOT_FOUND
+            ? state_selects_job(&view, job->key.serial, (struct bytes){NULL, 0}, tags)
+            : state_get_version(&view, job->key.serial, (uint32_t)job->key.version, &document, &ignored) == STATUS_OK &&
+                  state_document_has_tags(document, tags);
+    state_view_end(&view);
+    return has;
+}
+
+static bool serves(const char *document, const struct variables_user *user)
+{
+    struct scope scope;
+    if (strstr(document, ",\"tags\":{") == NULL) /* quotes in the value are escaped */
+        return true;
+    cJSON *json = cJSON_Parse(document);
+    const bool is_read = json != NULL && scope_read(json, &scope);
+    cJSON_Delete(json);
+    if (is_read && user->caller != NULL)
+        return scopes_are_nested(user->caller, &scope);
+    return is_read && job_has_tags(user->state, user->job, (struct bytes){scope.tags, scope.tags_size});
+}
+
+void variables_withhold(struct buffer *rows, const struct variables_user *user)
+{
+    for (size_t at = 0; at < rows->size; at += strlen(rows->data + at) + 1) {
+        at += strlen(rows->data + at) + 1; /* the name */
+        char *document = rows->data + at;
+        const size_t size = strlen(document) + 1;
+        if (serves(document, user))
+            continue;
+        memcpy(document, withheld, sizeof withheld);
+        memmove(document + sizeof withheld, document + size, rows->size - at - size);
+        rows->size -= size - sizeof withheld;
+    }
+}
+
 /* --- values --- */
 
 /* Size 0: there is none. */
@@ -96,6 +145,8 @@ static enum status resolve(void *arg, const char *kind, const char *name, struct
     struct bytes document = find_row(variables->rows, name);
     if (document.size == 0)
         return error_set(err, STATUS_NOT_FOUND, "there is no variable \"%.128s\"", name);
+    if (strcmp(document.data, withheld) == 0)
+        return error_set(err, STATUS_FORBIDDEN, "the variable \"%.128s\" serves only jobs that have its tags", name);
     return variable_read(variables->keys, name, document, &ignored, out, err);
 }
 

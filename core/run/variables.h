@@ -3,7 +3,9 @@
 #ifndef CHRONOS_RUN_VARIABLES_H
 #define CHRONOS_RUN_VARIABLES_H
 
+#include "base/scope.h"
 #include "plugin/schema.h"
+#include "run/job_cache.h"
 #include "secrets/keyring.h"
 #include "state/state.h"
 
@@ -13,6 +15,15 @@ must_use enum status variables_find(struct bytes json, struct buffer *names, str
 /* Copies name and row of each variable that there is. `more`: the run's overrides; size 0: none. [loop] */
 must_use enum status variables_take(const struct state *state, struct bytes names, struct bytes more,
                                     struct buffer *ret_rows, struct error *err);
+
+/* A job, or the caller who tests a config without one. */
+struct variables_user {
+    const struct state *state;
+    const struct job *job;
+    const struct scope *caller; /* NULL: the tags of the job count */
+};
+/* Withholds the variables with tags that do not serve this user: a reference to one fails the attempt. [loop] */
+void variables_withhold(struct buffer *rows, const struct variables_user *user);
 
 /* Resolves ${var:NAME} from these rows, and other references as plugin_secret_resolver_jobs does. `keys` may be
  * NULL. */

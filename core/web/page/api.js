@@ -36,6 +36,13 @@ const isLimited = ({tags, name_prefix: prefix}) => Object.keys(tags || {}).lengt
 export const may = (role, everywhere = false) =>
   !server.caller || (ROLES.indexOf(server.caller.role) >= ROLES.indexOf(role) && !(everywhere && isLimited(server.caller)));
 
+/** The tags that the caller gives to a new variable, notifier, calendar or lock. */
+export const ownTags = () => server.caller?.tags || {};
+
+/** Whether the caller manages a variable, notifier, calendar or lock with these tags. */
+export const manages = (tags = ownTags()) =>
+  may("editor") && !server.caller?.name_prefix && Object.entries(ownTags()).every(([key, value]) => tags[key] === value);
+
 export function useServer() {
   const [, again] = useState(0);
   useEffect(() => {

@@ -39,6 +39,8 @@ def draw_fields(random, keys):
 
 
 def check_fields(world):
+    for job in world.jobs.values():
+        yield from check_tagged(job)
     for job in world.unedited():
         for name, value in job.fields.items():
             if name not in job.warnings:
@@ -121,13 +123,19 @@ def holders_keep_apart(world, job, locks):
 
 
 @feature("exclude", 0.12, ["always"], ["half-past"], ["half-past"])
-@feature("only", 0.06, ["always"], ["half-past"])
+@feature("only", 0.06, ["of-ops"], ["half-past"])
 @feature("start_at", 0.05, rfc3339(MONDAY + 2 * HOUR_S))
 @feature("end_at", 0.05, rfc3339(MONDAY + 2 * HOUR_S))
 def times_are_left_out(world, job, _):
     for attempt in fresh_attempts(world, job, AUTOMATIC):
         if fields := [name for name in job.left_out_by(attempt.time) if name not in job.warnings]:
             yield f"it ran for {rfc3339(attempt.time)} in spite of {fields}"
+
+
+def check_tagged(job):
+    """The calendar of-ops has the tag team=ops."""
+    if "of-ops" in job.shown.get("only", ()) and job.shown["tags"] != {"team": "ops"}:
+        yield f"{job.name} names the calendar of-ops without its tags"
 
 
 @feature("max_runs", 0.08, 1, 2)

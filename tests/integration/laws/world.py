@@ -11,7 +11,7 @@ from laws.stage import Stage, await_feature_level
 DUE_MINUTES = (0, 10, 30)  # all schedules keep to these minutes of each hour
 SCHEDULES = {"0 * * * *": (0,), "10 * * * *": (10,), "0,30 * * * *": (0, 30)}
 ONCE = f"@at {rfc3339(MONDAY + HOUR_S)}"
-CALENDARS = {"always": range(60), "half-past": range(30, 35)}  # minutes of each hour
+CALENDARS = {"always": range(60), "of-ops": range(60), "half-past": range(30, 35)}  # minutes of each hour
 PING_REPETITION_S = 10
 
 
@@ -109,7 +109,7 @@ class World(Stage):
     def calendars():
         def period(hour, minutes):
             return {"from": f"{hour:02}:{minutes.start:02}", "to": f"{hour:02}:{minutes.stop:02}"}
-        return [{"name": "always", "days": ["2034-01-01/2035-12-31"]},
+        return [{"name": "always", "days": ["2034-01-01/2035-12-31"]}, {"name": "of-ops", "days": ["2034-01-01/2035-12-31"], "tags": {"team": "ops"}},
                 {"name": "half-past", "weekly": [period(hour, CALENDARS["half-past"]) for hour in range(24)]}]
 
     def document(self, job):

@@ -217,7 +217,7 @@ static void what_concerns_all_jobs_needs_no_scope(void **state)
         count++;
     }
     assert_true(count > 0);
-    /* What changes neither a job nor the caller's session is for all jobs, or for administrators. Whoever may create
+    /* What changes no job, nothing with tags and no session is for all jobs, or for administrators. Whoever may create
      * some jobs may also try a config. */
     for (size_t i = 0; i < api_route_count; i++) {
         const struct route *route = &api_routes[i];
@@ -226,7 +226,10 @@ static void what_concerns_all_jobs_needs_no_scope(void **state)
             strstr(route->pattern, "/jobs") != NULL || strstr(route->pattern, "/executions") != NULL ||
             strstr(route->pattern, "/pauses") != NULL || strstr(route->pattern, "/validate") != NULL;
         const bool is_own = strstr(route->pattern, "/session") != NULL || route->handle == handle_executor_test;
-        if (is_write && !is_of_jobs && !is_own && (route->flags & ROUTE_CLUSTER) == 0 &&
+        const bool has_tags =
+            strstr(route->pattern, "/calendars") != NULL || strstr(route->pattern, "/locks") != NULL ||
+            strstr(route->pattern, "/notifiers") != NULL || strstr(route->pattern, "/variables") != NULL;
+        if (is_write && !is_of_jobs && !is_own && !has_tags && (route->flags & ROUTE_CLUSTER) == 0 &&
             (route->flags & ROUTE_ROLE) != ROLE_ADMINISTRATOR)
             fail_msg("%s %s needs ROUTE_CLUSTER", http_method_name(route->method), route->pattern);
     }

@@ -1,6 +1,7 @@
 // Fields of forms, and the form of one document of the settings: a notifier, a variable, a calendar or a lock.
 import {Fragment, h, useId, useState} from "../h.js";
-import {call, may, useApi} from "../api.js";
+import {call, manages, ownTags, useApi} from "../api.js";
+import {labelLines, readLabels} from "../document.js";
 import {when} from "../words.js";
 import {Back} from "./lists.js";
 import {forgetDraft, OldDraft, useDraft} from "./draft.js";
@@ -89,24 +90,28 @@ const same = (document) => document;
 /**
  * The form of a document. `list` and `noun` name its kind, `fresh` is what a new one begins with, and `losing` what deleting it does.
  * `toDraft` makes of the document what the fields hold, `toBody` the way back. `children` gets the draft, `set(values)` and `errorOf(field)`.
+ * The form adds the field for the tags, with the help `unlabelled`.
  */
-export function DocumentForm({list, noun, name, lead = null, fresh, losing, toDraft = same, toBody = same, actions = null, children}) {
+export function DocumentForm({list, noun, name, lead = null, fresh, losing, toDraft = same, toBody = same, unlabelled = "Empty: all jobs may use it.", actions = null, children}) {
   const path = `${list}/${encodeURIComponent(name)}`;
   const {data: stored, error: missing} = useApi(name ? path : null, {topics: []});
   const place = `${list}/${name || ""}`;
   const [edit, setEdit, isOld] = useDraft(place); // {base, draft}: what was read when the first key was pressed, and what it has become
   const [problem, setProblem] = useState(null);
   const [isLeaving, setLeaving] = useState(false);
-  const base = edit?.base || (name ? stored : fresh);
+  const base = edit?.base || (name ? stored : {...fresh, tags: ownTags()});
   if (!base) return h(Waiting, {what: `${noun} ${name}`, error: missing, list: `settings/${list}`});
-  const draft = edit?.draft || toDraft(base);
+  const draftOf = (one) => ({...toDraft(one), labels: labelLines(one.tags)});
+  const draft = {...draftOf(base), ...edit?.draft};
+  const isOwn = manages(base.tags || {});
+  const set = (values) => setEdit({base, draft: {...draft, ...values}});
   const save = async (event) => {
     event.preventDefault();
     setProblem(null);
     const headers = base.version ? {"If-Match": `"${base.version}"`} : {"If-None-Match": "*"};
     try {
       const own = name || draft.name;
-      await call("PUT", `${list}/${encodeURIComponent(own)}`, toBody(draft), {headers});
+      await call("PUT", `${list}/${encodeURIComponent(own)}`, {...toBody(draft), tags: readLabels(draft.labels)}, {headers});
       forgetDraft(place);
       say(`${own} is saved.`);
       location.hash = `#/settings/${list}`;
@@ -114,10 +119,10 @@ export function DocumentForm({list, noun, name, lead = null, fresh, losing, toDr
       setProblem(error);
     }
   };
-  const meet = (draftOf) => async () => {
+  const meet = (choose) => async () => {
     const theirs = await call("GET", path);
     setProblem(null);
-    setEdit({base: theirs, draft: draftOf(theirs)});
+    setEdit({base: theirs, draft: choose(theirs)});
   };
   const remove = () =>
     act("DELETE", path, undefined, () => {
@@ -128,18 +133,19 @@ export function DocumentForm({list, noun, name, lead = null, fresh, losing, toDr
   const isRaced = problem?.code === "VERSION_MISMATCH";
   return h(Fragment, null,
     h(Back, {list}),
-    h(Title, {lead, actions: name && h(Fragment, null, actions, h(Action, {needs: "editor", everywhere: true, onClick: () => setLeaving(true)}, "Delete"))}, name || `New ${noun}`),
+    h(Title, {lead, actions: name && isOwn && h(Fragment, null, actions, h(Action, {needs: "editor", onClick: () => setLeaving(true)}, "Delete"))}, name || `New ${noun}`),
     isOld && h(OldDraft, {onDrop: () => setEdit(null)}),
-    isRaced && h(Raced, {noun, name, onMine: meet(() => draft), onTheirs: meet(toDraft)}),
+    isRaced && h(Raced, {noun, name, onMine: meet(() => draft), onTheirs: meet(draftOf)}),
     h("form", {className: "form", onSubmit: save},
-      h("fieldset", {disabled: !may("editor", true)},
-        !name && h(Field, {label: "Name", required: true, autoFocus: true, value: draft.name, error: errorAt(problem, "name"), onChange: (event) => setEdit({base, draft: {...draft, name: event.target.value}})}),
-        children({draft, set: (values) => setEdit({base, draft: {...draft, ...values}}), errorOf: (one) => errorAt(problem, one)}),
+      h("fieldset", {disabled: !isOwn},
+        !name && h(Field, {label: "Name", required: true, autoFocus: true, value: draft.name, error: errorAt(problem, "name"), onChange: (event) => set({name: event.target.value})}),
+        children({draft, set, errorOf: (one) => errorAt(problem, one)}),
+        h(Lines, {label: "Only for jobs with these labels, one a line", help: unlabelled, placeholder: "team=backend", value: draft.labels, error: errorAt(problem, "tags"), onChange: (labels) => set({labels})}),
       ),
       problem && !isRaced && h("p", {className: "field problem", role: "alert"}, `Not saved. ${explain(problem)}`),
       h("div", {className: "actions"},
-        h(Action, {needs: "editor", everywhere: true, primary: true, type: "submit"}, "Save"),
-        h("a", {className: "button", href: `#/settings/${list}`, onClick: () => forgetDraft(place)}, may("editor", true) ? "Leave without saving" : "Back to the list"),
+        isOwn && h(Action, {needs: "editor", primary: true, type: "submit"}, "Save"),
+        h("a", {className: "button", href: `#/settings/${list}`, onClick: () => forgetDraft(place)}, isOwn ? "Leave without saving" : "Back to the list"),
       ),
     ),
     isLeaving &&

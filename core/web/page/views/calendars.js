@@ -4,7 +4,7 @@ import {useApi} from "../api.js";
 import {count, zoneName} from "../words.js";
 import {fromLines, toLines} from "../calendar.js";
 import {changed, DocumentForm, Field, Lines} from "../parts/form.js";
-import {List, LISTED} from "../parts/lists.js";
+import {List, LISTED, served} from "../parts/lists.js";
 
 const SHOWN = 3;
 
@@ -20,13 +20,14 @@ export const Calendars = ({now}) =>
     noun: "calendar",
     lead: "Jobs choose calendars among their settings: to leave these times out, or to keep to them.",
     answer: useApi(`calendars?limit=${LISTED}`, {topics: []}),
-    columns: ["Calendar", "Has", "Clock", "Changed"],
+    columns: ["Calendar", "Has", "Clock", "Jobs", "Changed"],
     toRow: (one) => ({
       key: one.name,
       cells: [
         h("a", {href: `#/settings/calendars/${encodeURIComponent(one.name)}`}, one.name),
         summary(one),
         one.timezone ? zoneName(one.timezone) : "that of each job",
+        served(one),
         changed(one, now),
       ],
     }),

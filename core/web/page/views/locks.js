@@ -3,7 +3,7 @@ import {h} from "../h.js";
 import {useApi} from "../api.js";
 import {count} from "../words.js";
 import {changed, DocumentForm, Field} from "../parts/form.js";
-import {List, LISTED} from "../parts/lists.js";
+import {List, LISTED, served} from "../parts/lists.js";
 import {RunLinks} from "../parts/parts.js";
 
 const runs = (ids = []) => (ids.length > 0 ? h(RunLinks, {ids}) : "nobody");
@@ -14,10 +14,10 @@ export const Locks = ({now}) =>
     noun: "lock",
     lead: "Runs of jobs that name a lock wait until it is free. A lock allows one run at a time, unless you give it another number.",
     answer: useApi(`locks?limit=${LISTED}`, {topics: ["run"]}),
-    columns: ["Lock", "Allows", "Held by", "Waiting", "Changed"],
+    columns: ["Lock", "Allows", "Held by", "Waiting", "Jobs", "Changed"],
     toRow: (lock) => ({
       key: lock.name,
-      cells: [h("a", {href: `#/settings/locks/${encodeURIComponent(lock.name)}`}, lock.name), count(lock.capacity, "run"), runs(lock.holders), runs(lock.waiters), lock.updated_at ? changed(lock, now) : ""],
+      cells: [h("a", {href: `#/settings/locks/${encodeURIComponent(lock.name)}`}, lock.name), count(lock.capacity, "run"), runs(lock.holders), runs(lock.waiters), served(lock), lock.updated_at ? changed(lock, now) : ""],
     }),
   });
 

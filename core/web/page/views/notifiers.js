@@ -1,12 +1,11 @@
 // Notifiers: who hears when a job fails, recovers or is missed.
 import {Fragment, h, useState} from "../h.js";
-import {useApi} from "../api.js";
+import {manages, useApi} from "../api.js";
 import {kind, result, when} from "../words.js";
-import {labelLines, readLabels} from "../document.js";
 import {filled, notifierType, receiver, TYPES} from "../notifier-types.js";
 import {Choice, DocumentForm, Field, Lines, Options} from "../parts/form.js";
 import {Health} from "../parts/health.js";
-import {List, LISTED} from "../parts/lists.js";
+import {List, LISTED, served} from "../parts/lists.js";
 import {act, Action, Check, Mark, say} from "../parts/parts.js";
 
 const EVENTS = [
@@ -39,7 +38,7 @@ const FIELDS = {
 const tells = ({on}) => (USUAL.every((event) => on.includes(event)) ? "everything" : EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", "));
 const toRun = (run) => ({href: `#/runs/${run.id}`, text: "See what became of it"});
 const test = (name) => act("POST", `notifiers/${encodeURIComponent(name)}/test`, undefined, (run) => say(`A sample is on its way, by ${name} as it is saved.`, toRun(run)));
-const Test = ({name, ...rest}) => h(Action, {needs: "editor", everywhere: true, onClick: () => test(name), ...rest}, "Send a sample");
+const Test = ({name, ...rest}) => h(Action, {needs: "editor", onClick: () => test(name), ...rest}, "Send a sample");
 
 export const Notifiers = () =>
   h(List, {
@@ -55,8 +54,8 @@ export const Notifiers = () =>
         h(Health, {health: one.health}),
         receiver(one),
         tells(one),
-        labelLines(one.tags).join(", ") || "all",
-        h(Test, {name: one.name, "aria-label": `Send a sample to ${one.name}`}),
+        served(one),
+        manages(one.tags) && h(Test, {name: one.name, "aria-label": `Send a sample to ${one.name}`}),
       ],
     }),
   });
@@ -84,7 +83,7 @@ function Type({draft, set, errorOf}) {
 
 function Messages({name, now}) {
   const runs = useApi(`notifiers/${encodeURIComponent(name)}/executions?limit=10`, {topics: ["run"]}).data?.executions;
-  if (!runs) return null; // a role for some jobs may not read them
+  if (!runs) return null; // it also serves jobs outside of the scope of the role
   return h("section", {className: "form"},
     h("h2", null, "Newest messages"),
     runs.length === 0 && h("p", {className: "quiet"}, "It has sent nothing yet."),
@@ -113,9 +112,9 @@ export const Notifier = ({name, now}) =>
       noun: "notifier",
       name,
       lead: name && h(State, {name, now}),
-      fresh: {name: "", description: "", executor: "http", config: TYPES.slack.config, on: USUAL, tags: {}, repeat: false, output: false},
-      toDraft: (one) => ({...one, labels: labelLines(one.tags)}),
-      toBody: ({labels, config, description, executor, on, repeat, output, group_wait}) => ({description, executor, config: filled(config), on, tags: readLabels(labels), repeat, output: output || undefined, group_wait}),
+      fresh: {name: "", description: "", executor: "http", config: TYPES.slack.config, on: USUAL, repeat: false, output: false},
+      unlabelled: "Empty: for all jobs. A job can also choose it itself, unless it is a team's.",
+      toBody: ({config, description, executor, on, repeat, output, group_wait}) => ({description, executor, config: filled(config), on, repeat, output: output || undefined, group_wait}),
       losing: ["Messages that are not sent yet are cancelled.", "While a job names it, it is not deleted."],
       actions: h(Test, {name}),
       children: ({draft, set, errorOf}) => {
@@ -126,7 +125,6 @@ export const Notifier = ({name, now}) =>
             h("legend", null, "It sends when a job"),
             EVENTS.map(([event, text]) => h(Check, {key: event, text, checked: draft.on.includes(event), onChange: tell(event)})),
           ),
-          h(Lines, {label: "Only for jobs with these labels, one a line", help: "Empty: for all jobs. A job can also choose it itself.", placeholder: "team=backend", value: draft.labels, error: errorOf("tags"), onChange: (labels) => set({labels})}),
           h(Check, {text: "Tell each failure, not only the first in a row", checked: draft.repeat, onChange: (repeat) => set({repeat})}),
           h(Check, {text: "Send the last lines of the output, too", checked: Boolean(draft.output), onChange: (output) => set({output})}),
         );

@@ -1,6 +1,6 @@
 // Pauses: times in which the schedules of jobs rest, such as a maintenance.
 import {Fragment, h, useState} from "../h.js";
-import {call, useApi} from "../api.js";
+import {call, may, useApi} from "../api.js";
 import {pausedJobs, readTime, when, zoneName} from "../words.js";
 import {readLabels, refusal} from "../document.js";
 import {errorAt, Field, Lines} from "../parts/form.js";
@@ -15,8 +15,7 @@ export const Pauses = ({now}) =>
   h(List, {
     list: "pauses",
     noun: "pause",
-    needs: "operator",
-    everywhere: false,
+    mayAdd: may("operator"),
     lead: "During a pause, schedules start no run, and the times that pass are not run later. People can still start jobs.",
     answer: useApi(`pauses?limit=${LISTED}`, {topics: ["cluster"]}),
     columns: ["Jobs", "From", "Until", "Reason", ""],

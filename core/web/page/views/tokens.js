@@ -1,6 +1,6 @@
 // Tokens: which people and programs may use Chronos, and what for.
 import {Fragment, h, useRef, useState} from "../h.js";
-import {call, server, useApi} from "../api.js";
+import {call, may, server, useApi} from "../api.js";
 import {distance, when} from "../words.js";
 import {labelLines, readLabels} from "../document.js";
 import {Choice, errorAt, Field, Lines} from "../parts/form.js";
@@ -46,7 +46,7 @@ export function Tokens({now}) {
     h(List, {
       list: "tokens",
       noun: "token",
-      needs: "administrator",
+      mayAdd: may("administrator"),
       lead: "Give each person and each program a token of its own. Those in the configuration of the nodes are not in this list.",
       answer,
       columns: ["Token", "Role", "Jobs", "Last used", "Ends", ""],

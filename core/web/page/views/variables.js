@@ -1,9 +1,9 @@
 // Variables: values and secrets that jobs share.
 import {Fragment, h, useState} from "../h.js";
-import {call, useApi} from "../api.js";
+import {call, manages, useApi} from "../api.js";
 import {count} from "../words.js";
 import {changed, DocumentForm, Field} from "../parts/form.js";
-import {List, LISTED} from "../parts/lists.js";
+import {List, LISTED, served} from "../parts/lists.js";
 import {Action, Check, Confirm, say} from "../parts/parts.js";
 
 const MASK = "********"; // stands for a secret in answers, and keeps it in requests
@@ -28,7 +28,7 @@ function Rotate({secrets}) {
   const [isAsked, setAsked] = useState(false);
   const keys = [...new Set(secrets.map((one) => one.key).filter(Boolean))];
   return secrets.length > 0 && h(Fragment, null,
-    h(Action, {needs: "editor", everywhere: true, onClick: () => setAsked(true)}, "Change the key of secrets"),
+    h(Action, {needs: "editor", onClick: () => setAsked(true)}, "Change the key of secrets"),
     isAsked &&
       h(Confirm, {title: "Encrypt all secrets anew?", action: "Encrypt them anew", onConfirm: () => rotate(secrets), onClose: () => setAsked(false)},
         h("ul", null,
@@ -46,13 +46,14 @@ export function Variables({now}) {
     noun: "variable",
     lead: h(Fragment, null, "A job writes ", use("NAME"), " where it needs the value. The next attempt of each run gets a new value."),
     answer,
-    actions: h(Rotate, {secrets: (answer.data?.variables || []).filter((one) => one.secret)}),
-    columns: ["Variable", "Value", "Changed"],
+    actions: h(Rotate, {secrets: (answer.data?.variables || []).filter((one) => one.secret && manages(one.tags || {}))}),
+    columns: ["Variable", "Value", "Jobs", "Changed"],
     toRow: (one) => ({
       key: one.name,
       cells: [
         h("a", {href: `#/settings/variables/${one.name}`}, one.name),
         one.secret ? h("span", {className: "quiet"}, "secret, shown to nobody") : h("code", null, cut(one.value)),
+        served(one),
         changed(one, now),
       ],
     }),
