@@ -18,6 +18,10 @@ static void warn_of_references(const cJSON *value, const char *pointer, struct j
             warnings, pointer,
             "looks like a reference to a secret but is plain text; write ${env:NAME} or ${var:NAME}, with letters, "
             "digits and _, or ${file:/path}");
+    if (cJSON_IsString(value) && secret_text_names_other_store(value->valuestring))
+        job_warnings_add(warnings, pointer,
+                         "looks like a reference to another store of secrets but is plain text; let that store write a "
+                         "file and use ${file:/path}, or use ${env:NAME} or ${var:NAME}");
     cJSON_ArrayForEach(member, value) {
         memcpy(inner, pointer, strlen(pointer) + 1);
         if (member->string != NULL)
@@ -28,7 +32,12 @@ static void warn_of_references(const cJSON *value, const char *pointer, struct j
 
 void config_warn_references(const cJSON *config, struct job_warnings *warnings)
 {
+    const char *statement = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "statement"));
     warn_of_references(config, "/config", warnings);
+    if (statement != NULL && secret_text_has_variable(statement))
+        job_warnings_add(warnings, "/config/statement",
+                         "a variable is inserted as text, so its value can change the statement; for a value, write $1 "
+                         "and put ${var:NAME} into parameters");
 }
 
 /* --- the first line of a command --- */

@@ -5,8 +5,8 @@
 #include "api/job_warnings.h"
 #include "base/json.h"
 
-/* Text that looks like a reference to a secret but is not valid, such as "${env:MY-TOKEN}". The messages name the
- * position and never quote the text. */
+/* Text that looks like a reference to a secret but is not valid, such as "${env:MY-TOKEN}" or "${vault:x}", and
+ * variables in a "statement". The messages name the position and never quote the text. */
 void config_warn_references(const cJSON *config, struct job_warnings *warnings);
 /* Blanks, blank lines or comments before the "#!" of "command", because /bin/sh then runs the text. */
 void config_warn_interpreter(const cJSON *config, struct job_warnings *warnings);

@@ -1,6 +1,7 @@
 #include "base/secret_reference.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "base/limits.h"
 #include "base/nearest.h"
@@ -105,6 +106,14 @@ bool secret_text_has_reference(const char *text)
     return piece.kind == SECRET_REFERENCE;
 }
 
+bool secret_text_has_variable(const char *text)
+{
+    for (struct secret_piece piece; (piece = secret_next(&text)).kind != SECRET_END;)
+        if (piece.kind == SECRET_REFERENCE && strcmp(piece.reference, "var") == 0)
+            return true;
+    return false;
+}
+
 bool secret_text_is_reference(const char *text)
 {
     bool any = false;
@@ -171,6 +180,49 @@ bool secret_text_has_near_miss(const char *text)
         char c = size > 0 && !is_escaped ? at[size] : '-';
         bool is_name = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '.' || c == '/' || c == '}';
         if (is_name && secret_reference_size(at) == 0)
+            return true;
+    }
+    return false;
+}
+
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define NAME_CHARACTERS LETTERS "0123456789_-."
+
+/* Also with more words, as in "aws-sm". */
+static bool is_store(const char *word)
+{
+    static const char *const stores[] = {"vault",      "bao",     "ssm",    "secret", "secrets", "secretsmanager",
+                                         "sm",         "aws",     "gcp",    "gsm",    "azure",   "keyvault",
+                                         "kms",        "kv",      "op",     "sops",   "consul",  "k8s",
+                                         "kubernetes", "doppler", "keyring"};
+    size_t size = strcspn(word, ":_-.");
+    for (size_t i = 0; i < sizeof stores / sizeof *stores; i++)
+        if (strlen(stores[i]) == size && strncasecmp(word, stores[i], size) == 0)
+            return true;
+    return false;
+}
+
+/* A shell reads what follows the colon as a number, so "${text:start}" is an expansion, but "${text:a/b}" hardly. */
+static bool is_other_reference(const char *word)
+{
+    size_t size = strspn(word, NAME_CHARACTERS);
+    if (size == 0 || word[size] != ':' || strchr(LETTERS, word[0]) == NULL)
+        return false;
+    if (memchr(word, '-', size) != NULL && !is_store(word)) /* a default, as in "${url-http://host}" */
+        return false;
+    const char *name = word + size + 1, *rest = name + strspn(name, NAME_CHARACTERS);
+    if (name[0] == '/')
+        return true;
+    if (name[0] == '\0' || strchr(LETTERS "_", name[0]) == NULL)
+        return false;
+    return is_store(word) || (rest[0] == '/' && rest[1] != '\0' && strchr(LETTERS, rest[1]) != NULL);
+}
+
+bool secret_text_names_other_store(const char *text)
+{
+    for (const char *at = text; (at = strstr(at, "${")) != NULL; at += 2) {
+        bool is_escaped = at > text && at[-1] == '$';
+        if (!is_escaped && nearly_kind_size(at) == 0 && is_other_reference(at + 2))
             return true;
     }
     return false;

@@ -36,6 +36,11 @@ bool variable_name_is_valid(const char *name);
 /* True if the text has "${env:", "${var:" or "${file:", or one of these with a wrong letter or two swapped ones, and a
  * name after it, but is not a valid reference. A shell's own expansions, such as "${env:-x}", do not count. */
 bool secret_text_has_near_miss(const char *text);
+/* True for what looks like a reference to another store, such as "${vault:x}" or "${kv:app/db}", and not like an
+ * expansion of a shell. */
+bool secret_text_names_other_store(const char *text);
+/* True if the text has a reference to a variable. */
+bool secret_text_has_variable(const char *text);
 /* True if the text consists of references only; only then may it be shown. */
 bool secret_text_is_reference(const char *text);
 

@@ -443,9 +443,15 @@ static void test_shorthands(void **state)
 /* Mistyped references would be sent as plain text. */
 static void test_nearly_references(void **state)
 {
-    static const char *const texts[] = {"${env:MY-TOKEN}", "Bearer ${file:run/secret}", "${env:A", "${vars:A}",
-                                        "${File:/run/a}", "${evn:A}"};
-    static const char *const fine[] = {"${env:A}", "${env:-x}", "$${env:A-B}", "${name:x}", "${vars:-x}", "${nve:A}"};
+    static const char *const texts[] = {"${env:MY-TOKEN}", "Bearer ${file:run/secret}",
+                                        "${env:A",         "${vars:A}",
+                                        "${File:/run/a}",  "${evn:A}",
+                                        "${flie:x}",       "${vault:x}",
+                                        "${ssm:/a/b}",     "${aws-sm:db}",
+                                        "${store:app/db}"};
+    static const char *const fine[] = {"${env:A}",       "${env:-x}",   "$${env:A-B}",      "${name:x}",
+                                       "${vars:-x}",     "${nve:A}",    "${name:-default}", "${x:0:3}",
+                                       "${secret:+set}", "$${vault:x}", "${url-http://h/}"};
     char text[300];
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         for (int is_near = 0; is_near < 2; is_near++) {
