@@ -85,15 +85,28 @@ static bool is_object(const struct audit_side *side)
     return cJSON_IsObject(side->stored) && cJSON_IsObject(side->shown);
 }
 
-static cJSON *find_changed(const struct audit_side *mine, const struct audit_side *other);
+static cJSON *find_changed(const struct audit_side *mine, const struct audit_side *other, bool is_before);
+
+static bool is_mask(const cJSON *value)
+{
+    return cJSON_IsString(value) && strcmp(value->valuestring, PLUGIN_SECRET_MASK) == 0;
+}
+
+/* A value that becomes a secret may still be the same one. */
+static cJSON *copy_shown(const cJSON *member, const struct audit_side *other, bool is_before)
+{
+    return cJSON_Duplicate(is_before && cJSON_IsString(member) && is_mask(other->shown) ? other->shown : member, true);
+}
 
 /* False: out of memory. */
-static bool add_changed(cJSON *changed, const cJSON *member, struct side_finder *mine, struct side_finder *other)
+static bool add_changed(cJSON *changed, const cJSON *member, struct side_finder *mine, struct side_finder *other,
+                        bool is_before)
 {
     struct audit_side here = find_member(mine, member->string), there = find_member(other, member->string);
     if (!differ(&here, &there))
         return true;
-    cJSON *value = is_object(&here) && is_object(&there) ? find_changed(&here, &there) : cJSON_Duplicate(member, true);
+    cJSON *value = is_object(&here) && is_object(&there) ? find_changed(&here, &there, is_before)
+                                                         : copy_shown(member, &there, is_before);
     if (value != NULL && cJSON_AddItemToObject(changed, member->string, value))
         return true;
     cJSON_Delete(value);
@@ -101,13 +114,13 @@ static bool add_changed(cJSON *changed, const cJSON *member, struct side_finder 
 }
 
 /* The shown members of `mine` that `other` has not, or has with another value. NULL: out of memory. */
-static cJSON *find_changed(const struct audit_side *mine, const struct audit_side *other)
+static cJSON *find_changed(const struct audit_side *mine, const struct audit_side *other, bool is_before)
 {
     struct side_finder here = finder_of(mine), there = finder_of(other);
     cJSON *changed = cJSON_CreateObject();
     const cJSON *member;
     cJSON_ArrayForEach(member, mine->shown) {
-        if (add_changed(changed, member, &here, &there))
+        if (add_changed(changed, member, &here, &there, is_before))
             continue;
         cJSON_Delete(changed);
         changed = NULL;
@@ -180,13 +193,14 @@ static void write_changed(struct buffer *out, const cJSON *changed)
 }
 
 /* Leaves `out` empty if `mine` is nothing. */
-static void write_side(struct buffer *out, const struct audit_side *mine, const struct audit_side *other)
+static void write_side(struct buffer *out, const struct audit_side *mine, const struct audit_side *other,
+                       bool is_before)
 {
     static const struct audit_side nothing = {NULL, NULL};
     reuse(out);
     if (mine == NULL)
         return;
-    cJSON *changed = find_changed(mine, other != NULL ? other : &nothing);
+    cJSON *changed = find_changed(mine, other != NULL ? other : &nothing, is_before);
     write_changed(out, changed);
     cJSON_Delete(changed);
 }
@@ -248,8 +262,8 @@ static struct audit_entry entry_of(struct api *api, const char *action, const st
 struct audit_entry audit_describe(struct api *api, const char *action, const struct audit_target *target,
                                   const struct audit_side *before, const struct audit_side *after)
 {
-    write_side(&api->audit[1], before, after);
-    write_side(&api->audit[2], after, before);
+    write_side(&api->audit[1], before, after, true);
+    write_side(&api->audit[2], after, before, false);
     return entry_of(api, action, target);
 }
 
