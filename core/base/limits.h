@@ -132,6 +132,9 @@ enum {
     TAKEOVERS_MAX = 3,
     ATTEMPTS_KEPT = 10,  /* attempts in the history of one run; the middle ones are dropped */
     RUN_ERROR_MAX = 512, /* bytes of a run's error message */
+    /* Bytes of the shortest secret that is masked in output, and of all secrets of a run with their encodings. */
+    RUN_SECRET_MIN = 6,
+    RUN_SECRETS_BYTES_MAX = 32 << 20,
     REPLICATED_OUTPUT_MAX = 64 * 1024,
     /* Jobs that crash the plugin of their executor: a single crash may be an accident. */
     JOB_STRIKES_MAX = 2, /* within STRIKE_HOURS; then the job is quarantined */

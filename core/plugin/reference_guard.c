@@ -1,6 +1,7 @@
 #include "plugin/reference_guard.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <linux/magic.h>
 #include <stdio.h>
@@ -117,21 +118,25 @@ static bool covers(const struct buffer *list, const struct stat *file, const cha
     return is_covered;
 }
 
+static bool is_within(const char *path, const char *folder)
+{
+    size_t size = strlen(folder);
+    return begins_with(path, folder) && (folder[size - 1] == '/' || path[size] == '/' || path[size] == '\0');
+}
+
 static bool seems_allowed(const struct reference_guard *guard, const char *path)
 {
     for (const char *listed = NULL; (listed = next_of(&guard->allowed_paths, listed)) != NULL;)
-        if (begins_with(path, listed) && strstr(path, "/../") == NULL)
+        if (is_within(path, listed) && strstr(path, "/../") == NULL)
             return true;
     return !is_limited(guard);
 }
 
-enum status reference_guard_check_file(const struct reference_guard *guard, const char *path, int fd, struct error *err)
+static enum status check_open(const struct reference_guard *guard, int fd, bool is_secret, struct error *err)
 {
     char link[32], real[PATH_MAX];
     struct stat file;
     struct statfs system;
-    if (fd < 0)
-        return seems_allowed(guard, path) ? STATUS_OK : refuse_unlisted(err);
     (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd); /* fits */
     ssize_t size = readlink(link, real, sizeof real - 1);
     if (size < 0 || fstat(fd, &file) != 0 || fstatfs(fd, &system) != 0)
@@ -140,5 +145,28 @@ enum status reference_guard_check_file(const struct reference_guard *guard, cons
     /* /proc has the node's environment and memory. */
     if (system.f_type == PROC_SUPER_MAGIC || covers(&guard->own_paths, &file, real))
         return refuse_own(err);
-    return !is_limited(guard) || covers(&guard->allowed_paths, &file, real) ? STATUS_OK : refuse_unlisted(err);
+    bool is_allowed = !is_secret || !is_limited(guard) || covers(&guard->allowed_paths, &file, real);
+    return is_allowed ? STATUS_OK : refuse_unlisted(err);
+}
+
+enum status reference_guard_check_file(const struct reference_guard *guard, const char *path, int fd, struct error *err)
+{
+    if (fd < 0)
+        return seems_allowed(guard, path) ? STATUS_OK : refuse_unlisted(err);
+    return check_open(guard, fd, true, err);
+}
+
+enum status reference_guard_check_path(const struct reference_guard *guard, const char *path, bool is_secret,
+                                       struct error *err)
+{
+    if (is_secret && !seems_allowed(guard, path))
+        return refuse_unlisted(err);
+    int fd = open(path, O_PATH | O_CLOEXEC);
+    if (fd < 0) /* if the file is missing, its user says so */
+        return errno == EMFILE || errno == ENFILE || errno == ENOMEM
+                   ? error_set_errno(err, STATUS_IO, errno, "cannot examine")
+                   : STATUS_OK;
+    enum status status = check_open(guard, fd, is_secret, err);
+    close(fd);
+    return status;
 }

@@ -24,5 +24,9 @@ must_use enum status reference_guard_check_name(const struct reference_guard *gu
  * the caller must not learn why if `path` is outside the allowed folders. */
 must_use enum status reference_guard_check_file(const struct reference_guard *guard, const char *path, int fd,
                                                 struct error *err);
+/* For a file that somebody else opens later. Only a secret must be in the allowed folders, and then `path` itself must
+ * begin there: a job could change a link elsewhere after the check. */
+must_use enum status reference_guard_check_path(const struct reference_guard *guard, const char *path, bool is_secret,
+                                                struct error *err);
 
 #endif

@@ -80,7 +80,14 @@ must_use enum status plugin_schema_params(const struct plugin_schema *schema, en
 must_use enum status plugin_schema_params_checked(const struct plugin_schema *schema, enum plugin_scope scope,
                                                   const cJSON *config, const struct plugin_secret_resolver *resolver,
                                                   struct plugin_params *ret, struct error *err);
-void plugin_params_deinit(struct plugin_params *params);
+void plugin_params_deinit(struct plugin_params *params); /* wipes the values */
+
+/* For a file that an executor opens for a job. FORBIDDEN: it belongs to the node, or `is_secret` and secrets.references
+ * does not allow it. Blocks. */
+must_use enum status plugin_check_file(const char *path, bool is_secret, struct error *err);
+/* Checks the options named "file" and "..._file", and as secrets "...client_key", "...client_cert" and "...key_file".
+ */
+must_use enum status plugin_params_check_files(const struct plugin_params *params, struct error *err);
 
 /* The reader of an answer. READER_VIEWER may change nothing; a config looks the same to him. READER_ANYBODY has no
  * token, and sees no text except the servers of URLs. */
@@ -95,6 +102,13 @@ bool plugin_schema_may_mask(const struct plugin_schema *schema, struct bytes con
  * would go to another server. */
 must_use enum status plugin_schema_unmask(const struct plugin_schema *schema, cJSON *config, const cJSON *stored,
                                           struct error *err);
+
+typedef void (*plugin_secret_found)(void *arg, struct bytes secret); /* borrowed */
+/* Gives the texts of `config` that plugin_schema_mask hides from readers with a token, without references. */
+void plugin_schema_secrets(const struct plugin_schema *schema, const cJSON *config, plugin_secret_found found,
+                           void *arg);
+/* Gives the value of a reference in `config`, and if it is a URL also its secret parts. */
+void plugin_secret_parts(const cJSON *config, const char *secret, plugin_secret_found found, void *arg);
 
 /* Writes {"options":
  * [{"name","type","required","secret","deprecated","list","map","content","default","limits","help"}...]} for a

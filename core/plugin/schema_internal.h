@@ -4,6 +4,7 @@
 
 #include "base/secret_reference.h"
 #include "plugin/schema.h"
+#include "plugin/secret_text.h"
 
 /* One option, copied and checked. `limits` is parsed by type: numbers for a value (DURATION in ms, SIZE in bytes),
  * bytes for STRING, number of elements for LIST and MAP, words for ENUM. */
@@ -70,6 +71,7 @@ bool schema_string_fits(const struct schema_option *option, size_t size, char *o
 enum mask_rule {
     MASK_NOTHING, /* for commands, names and paths */
     MASK_URL,     /* masks credentials in a URL (secret_text.h) */
+    MASK_CHAT,    /* masks its path, too */
     MASK_CONTENT, /* masks values with a secret name in a text (secret_text.h) */
     MASK_MEMBER,  /* masks the whole value if it contains credentials */
     MASK_NAMED,   /* masks the whole value because of its name; open values stay (secret_value_is_open) */
@@ -77,7 +79,13 @@ enum mask_rule {
     MASK_PATH,    /* for readers without a token: masks a URL except its server */
     MASK_ALL,     /* for readers without a token: masks any other text */
 };
-enum mask_rule mask_rule_of_option(const struct schema_option *option);
+/* True if the config has "form": "slack" or "teams". The path of its URL is then a secret, whatever the server. */
+bool schema_config_is_chat(const cJSON *config);
+enum mask_rule mask_rule_in(const struct schema_option *option, const cJSON *config); /* `config` may be NULL */
+/* True if the rule masks parts of a text, which mask_rule_form finds; otherwise mask_hides_whole decides. */
+bool mask_rule_is_partial(enum mask_rule rule);
+enum secret_form mask_rule_form(enum mask_rule rule);
+bool mask_hides_whole(const char *text, enum mask_rule rule);
 /* The rule for a member or element (NULL name) of a map, list or free JSON. */
 enum mask_rule mask_rule_of_member(enum mask_rule parent, const char *name);
 must_use bool schema_note_masked(struct plugin_schema *schema); /* fills `masked`; false: out of memory */

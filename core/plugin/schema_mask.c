@@ -26,7 +26,18 @@ bool schema_option_is_url(const struct schema_option *option)
     return strcmp(name, "url") == 0 || strcmp(name, "proxy") == 0 || (size > 4 && strcmp(name + size - 4, "_url") == 0);
 }
 
-enum mask_rule mask_rule_of_option(const struct schema_option *option)
+static bool is_chat_form(const char *text, size_t size)
+{
+    return size == 5 && (memcmp(text, "slack", size) == 0 || memcmp(text, "teams", size) == 0);
+}
+
+bool schema_config_is_chat(const cJSON *config)
+{
+    const char *form = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "form"));
+    return form != NULL && is_chat_form(form, strlen(form));
+}
+
+enum mask_rule mask_rule_in(const struct schema_option *option, const cJSON *config)
 {
     if (is_secret(option))
         return MASK_SECRET;
@@ -34,7 +45,19 @@ enum mask_rule mask_rule_of_option(const struct schema_option *option)
         return MASK_CONTENT;
     if ((option->flags & CHRONOS_OPTION_MAP) != 0 || option->type == CHRONOS_OPTION_JSON)
         return MASK_MEMBER;
-    return schema_option_is_url(option) ? MASK_URL : MASK_NOTHING;
+    if (!schema_option_is_url(option))
+        return MASK_NOTHING;
+    return schema_config_is_chat(config) ? MASK_CHAT : MASK_URL;
+}
+
+bool mask_rule_is_partial(enum mask_rule rule)
+{
+    return rule == MASK_URL || rule == MASK_CHAT || rule == MASK_CONTENT;
+}
+
+enum secret_form mask_rule_form(enum mask_rule rule)
+{
+    return rule == MASK_URL ? SECRET_IN_URL : rule == MASK_CHAT ? SECRET_IN_CHAT_URL : SECRET_IN_CONTENT;
 }
 
 /* Names that users choose decide about masking. Names of options do not, because the plugin marks its secrets:
@@ -44,7 +67,7 @@ enum mask_rule mask_rule_of_member(enum mask_rule parent, const char *name)
     return name != NULL && parent == MASK_MEMBER && secret_name(name, strlen(name)) ? MASK_NAMED : parent;
 }
 
-static bool hides_whole(const char *text, enum mask_rule rule)
+bool mask_hides_whole(const char *text, enum mask_rule rule)
 {
     switch (rule) {
     case MASK_MEMBER:
@@ -60,13 +83,13 @@ static bool hides_whole(const char *text, enum mask_rule rule)
 
 bool mask_show(const char *text, enum mask_rule rule, struct buffer *out)
 {
-    if (rule == MASK_URL || rule == MASK_CONTENT)
-        return secret_text_mask(text, rule == MASK_URL ? SECRET_IN_URL : SECRET_IN_CONTENT, out);
+    if (mask_rule_is_partial(rule))
+        return secret_text_mask(text, mask_rule_form(rule), out);
     if (rule == MASK_PATH) {
         secret_url_show_server(text, out);
         return true;
     }
-    bool hides = hides_whole(text, rule);
+    bool hides = mask_hides_whole(text, rule);
     buffer_append_string(out, hides ? PLUGIN_SECRET_MASK : text);
     return hides;
 }
@@ -89,12 +112,12 @@ static bool mask_value(cJSON *value, enum mask_rule rule, struct buffer *scratch
     return true;
 }
 
-static enum mask_rule rule_for(const struct schema_option *option, enum plugin_reader reader)
+static enum mask_rule rule_for(const struct schema_option *option, const cJSON *config, enum plugin_reader reader)
 {
-    enum mask_rule rule = mask_rule_of_option(option);
+    enum mask_rule rule = mask_rule_in(option, config);
     if (reader != PLUGIN_READER_ANYBODY || (rule == MASK_NOTHING && option->type != CHRONOS_OPTION_STRING))
         return rule;
-    return rule == MASK_URL ? MASK_PATH : MASK_ALL;
+    return rule == MASK_URL || rule == MASK_CHAT ? MASK_PATH : MASK_ALL;
 }
 
 bool schema_note_masked(struct plugin_schema *schema)
@@ -107,7 +130,7 @@ bool schema_note_masked(struct plugin_schema *schema)
         for (uint32_t i = 0; i < schema->count; i++) {
             const struct schema_option *option = &schema->options[i];
             if (schema_in_scope(option, PLUGIN_SCOPE_JOB) &&
-                rule_for(option, (enum plugin_reader)reader) != MASK_NOTHING)
+                rule_for(option, NULL, (enum plugin_reader)reader) != MASK_NOTHING)
                 masked[schema->masked_count[reader]++] = option;
         }
     }
@@ -115,14 +138,20 @@ bool schema_note_masked(struct plugin_schema *schema)
 }
 
 /* `at`: the position of a value in a text of JSON. A URL without these characters has no user and no parameters, so
- * MASK_URL hides nothing in it. */
+ * MASK_URL hides nothing in it, unless it is that of a chat. */
 static bool is_plain_url(const char *at, const char *end)
 {
     if (at == end || *at != '"')
         return false;
-    for (at++; at < end && strchr("\"\\@?&#;", *at) == NULL;)
+    const char *url = ++at;
+    while (at < end && strchr("\"\\@?&#;", *at) == NULL)
         at++;
-    return at < end && *at == '"';
+    return at < end && *at == '"' && !secret_url_is_chat(url);
+}
+
+static bool is_chat_member(struct bytes key, const char *at, const char *end)
+{
+    return key.size == 4 && memcmp(key.data, "form", 4) == 0 && end - at > 5 && is_chat_form(at + 1, 5);
 }
 
 /* *at: where the search begins; then the value of the key that was found. A key inside a text counts, too. */
@@ -152,12 +181,15 @@ bool plugin_schema_may_mask(const struct plugin_schema *schema, struct bytes con
 {
     const char *at = config.data, *end = at + config.size;
     struct bytes key;
-    while (next_key(&at, end, &key))
+    while (next_key(&at, end, &key)) {
+        if (is_chat_member(key, at, end))
+            return true;
         for (uint32_t i = 0; i < schema->masked_count[reader]; i++) {
             const struct schema_option *option = schema->masked[reader][i];
-            if (is_called(option, key) && (rule_for(option, reader) != MASK_URL || !is_plain_url(at, end)))
+            if (is_called(option, key) && (rule_for(option, NULL, reader) != MASK_URL || !is_plain_url(at, end)))
                 return true;
         }
+    }
     return false;
 }
 
@@ -168,7 +200,7 @@ cJSON *plugin_schema_mask(const struct plugin_schema *schema, const cJSON *confi
     cJSON *masked = config ? cJSON_Duplicate(config, true) : cJSON_CreateObject();
     for (uint32_t i = 0; masked && i < schema->count; i++) {
         cJSON *value = schema_lookup(masked, schema->options[i].name);
-        if (value && !mask_value(value, rule_for(&schema->options[i], reader), &scratch)) {
+        if (value && !mask_value(value, rule_for(&schema->options[i], config, reader), &scratch)) {
             cJSON_Delete(masked); /* out of memory: return nothing rather than a secret */
             masked = NULL;
         }

@@ -238,6 +238,8 @@ enum status plugin_schema_params_checked(const struct plugin_schema *schema, enu
     enum status status = add_all(&b, schema, scope, config);
     if (status == STATUS_OK)
         status = finish(&b, ret);
+    if (b.text.data != NULL)
+        explicit_bzero(b.text.data, b.text.size);
     buffer_deinit(&b.text);
     buffer_deinit(&b.drafts);
     return status;
@@ -245,6 +247,10 @@ enum status plugin_schema_params_checked(const struct plugin_schema *schema, enu
 
 void plugin_params_deinit(struct plugin_params *params)
 {
+    if (params->memory != NULL && params->count > 0) {
+        const struct chronos_bytes *last = &params->items[params->count - 1].value;
+        explicit_bzero(params->memory, (size_t)((const char *)last->data + last->size - (char *)params->memory));
+    }
     free(params->items);
     free(params->memory);
     *params = (struct plugin_params){0};

@@ -1,4 +1,5 @@
 /* Replaces the masks in a config from a user by the stored values. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/map.h"
@@ -43,11 +44,18 @@ static bool is_as_shown(struct unmasking *u, const char *text, const char *store
     return mask_show(stored, rule, &u->text) && u->text.failed == STATUS_OK && strcmp(u->text.data, text) == 0;
 }
 
+/* A file from an older version has the path of a chat's URL, and masks in its parameters. */
+static bool is_as_shown_before(struct unmasking *u, const char *text, const char *stored)
+{
+    buffer_clear(&u->text);
+    return secret_text_mask(stored, SECRET_IN_PLAIN_URL, &u->text) && u->text.failed == STATUS_OK &&
+           strcmp(u->text.data, text) == 0;
+}
+
 static enum status restore_inside(struct unmasking *u, cJSON *value, const char *stored, enum mask_rule rule)
 {
     buffer_clear(&u->text);
-    enum status status = secret_text_restore(value->valuestring, stored,
-                                             rule == MASK_URL ? SECRET_IN_URL : SECRET_IN_CONTENT, &u->text, u->err);
+    enum status status = secret_text_restore(value->valuestring, stored, mask_rule_form(rule), &u->text, u->err);
     if (status == STATUS_INVALID) {
         struct error cause = *u->err;
         return error_set_field(u->err, status, u->at.text, "%s", cause.message);
@@ -68,10 +76,11 @@ static enum status restore_text(struct unmasking *u, cJSON *value, const cJSON *
         return before != NULL ? replace(u, value, before) : refuse(u);
     if (rule == MASK_NAMED) /* such as "Bearer ********" */
         return refuse(u);
-    if (rule != MASK_URL && rule != MASK_CONTENT) /* the stars belong to a new value */
+    if (!mask_rule_is_partial(rule)) /* the stars belong to a new value */
         return STATUS_OK;
     if (before != NULL &&
-        (is_as_shown(u, text, before, rule) || (rule == MASK_URL && is_as_shown(u, text, before, MASK_PATH))))
+        (is_as_shown(u, text, before, rule) ||
+         (rule != MASK_CONTENT && (is_as_shown(u, text, before, MASK_PATH) || is_as_shown_before(u, text, before)))))
         return replace(u, value, before);
     return restore_inside(u, value, before, rule);
 }
@@ -199,6 +208,28 @@ static enum status check_servers(const struct plugin_schema *schema, const cJSON
     return STATUS_OK;
 }
 
+/* True if the path of the URL is masked only in the config of a chat. */
+static bool has_chat_path(struct unmasking *u, const char *url)
+{
+    buffer_clear(&u->text);
+    (void)mask_show(url, MASK_URL, &u->text); /* the text counts */
+    char *shown = buffer_steal(&u->text, NULL);
+    buffer_init(&u->text, RESTORED_MAX);
+    bool hides = mask_show(url, MASK_CHAT, &u->text);
+    bool differs = shown == NULL || u->text.failed != STATUS_OK || (hides && strcmp(shown, u->text.data) != 0);
+    free(shown);
+    return differs;
+}
+
+/* Another form would show everybody the path that a mask has kept. */
+static enum status check_stays_masked(struct unmasking *u, const cJSON *value)
+{
+    if (!cJSON_IsString(value) || !has_chat_path(u, value->valuestring))
+        return STATUS_OK;
+    return error_set_field(u->err, STATUS_INVALID, u->at.text,
+                           "the path is masked only for Slack and Teams; with another form, write the URL again");
+}
+
 enum status plugin_schema_unmask(const struct plugin_schema *schema, cJSON *config, const cJSON *stored,
                                  struct error *err)
 {
@@ -211,8 +242,12 @@ enum status plugin_schema_unmask(const struct plugin_schema *schema, cJSON *conf
         const struct schema_option *option = &schema->options[i];
         cJSON *value = schema_lookup(config, option->name);
         u.at = schema_pointer_of(option->name);
-        if (value && schema_in_scope(option, PLUGIN_SCOPE_JOB))
-            status = restore(&u, value, schema_lookup(stored, option->name), mask_rule_of_option(option));
+        if (value == NULL || !schema_in_scope(option, PLUGIN_SCOPE_JOB) || !any_mask(value))
+            continue;
+        const enum mask_rule rule = mask_rule_in(option, stored);
+        status = restore(&u, value, schema_lookup(stored, option->name), rule);
+        if (status == STATUS_OK && rule == MASK_CHAT && !schema_config_is_chat(config))
+            status = check_stays_masked(&u, value);
     }
     if (status == STATUS_OK && u.first_kept[0] != '\0')
         status = check_servers(schema, config, stored, &u);

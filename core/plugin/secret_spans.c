@@ -330,8 +330,8 @@ void secret_spans_find(struct secret_spans *ret, const char *text, enum secret_f
 {
     ret->count = 0;
     ret->too_many = false;
-    if (form == SECRET_IN_URL) {
-        secret_url_find(ret, text);
+    if (form != SECRET_IN_CONTENT) {
+        secret_url_find(ret, text, form == SECRET_IN_CHAT_URL || (form == SECRET_IN_URL && secret_url_is_chat(text)));
     } else {
         find_in_json(ret, text);
         find_in_lines(ret, text);
@@ -389,7 +389,7 @@ bool secret_text_has_credentials(const char *text)
     struct secret_spans spans;
     if (has_url_user(text) || has_assignment(text) || strstr(text, "PRIVATE KEY-----") != NULL)
         return true;
-    secret_spans_find(&spans, text, SECRET_IN_CONTENT);
+    secret_spans_find(&spans, text, secret_url_is_chat(text) ? SECRET_IN_URL : SECRET_IN_CONTENT);
     for (size_t i = 0; i < spans.count; i++)
         if (!spans.items[i].is_open)
             return true;

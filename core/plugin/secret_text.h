@@ -11,8 +11,10 @@
 #include "base/error.h"
 
 enum secret_form {
-    SECRET_IN_URL,     /* user and password, and parameters with a secret name */
-    SECRET_IN_CONTENT, /* with a secret name: members of JSON, parameters of a form, and lines "NAME=value" */
+    SECRET_IN_URL,       /* user and password, parameters with a secret name, and the path for a known chat server */
+    SECRET_IN_PLAIN_URL, /* the same without the path, as version 0.2.0 has shown it */
+    SECRET_IN_CHAT_URL,  /* the same with the path for any server */
+    SECRET_IN_CONTENT,   /* with a secret name: members of JSON, parameters of a form, and lines "NAME=value" */
 };
 enum { SECRETS_MAX = 256 }; /* values with a secret name in one text; a text with more is masked completely */
 
@@ -30,6 +32,9 @@ bool secret_text_has_credentials(const char *text);
  * Such a value is not masked. */
 bool secret_value_is_open(const char *value, size_t size);
 
+bool secret_url_has_scheme(const char *text);
+/* True for the server of Slack's or Teams' webhooks. A quote ends the URL, too. */
+bool secret_url_is_chat(const char *url);
 /* True if both URLs have the same scheme, host and port. */
 bool secret_url_same_server(const char *url, const char *other);
 /* Appends scheme, host and port, and a mask if anything follows. */
@@ -50,7 +55,7 @@ struct secret_spans { /* in order, without overlaps */
 void secret_spans_find(struct secret_spans *ret, const char *text, enum secret_form form);
 void secret_spans_add(struct secret_spans *spans, const char *text, size_t begin, size_t end, const char *name,
                       size_t name_size);
-void secret_url_find(struct secret_spans *spans, const char *url);
+void secret_url_find(struct secret_spans *spans, const char *url, bool is_chat);
 /* As secret_name(), for a name that may be encoded, such as "api%5Fkey". */
 bool secret_name_encoded(const char *name, size_t size);
 /* The position of the next character; a reference counts as one character. */

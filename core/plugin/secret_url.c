@@ -9,13 +9,23 @@ struct authority {
     size_t scheme, user, host, end; /* `scheme` is its size. user == host: the URL has no user */
 };
 
+/* 0: it has none. */
+static size_t scheme_size(const char *url)
+{
+    size_t size = strspn(url, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+.-");
+    return strncmp(url + size, "://", 3) == 0 ? size : 0;
+}
+
+bool secret_url_has_scheme(const char *text)
+{
+    return scheme_size(text) > 0;
+}
+
 /* Without a scheme, as in "${env:BASE}/x", the text begins with the host. */
 static struct authority read_authority(const char *url)
 {
-    size_t scheme = strspn(url, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+.-");
-    bool has_scheme = scheme > 0 && strncmp(url + scheme, "://", 3) == 0;
-    size_t at = has_scheme ? scheme + 3 : 0;
-    struct authority a = {.scheme = has_scheme ? scheme : 0, .user = at, .host = at};
+    size_t scheme = scheme_size(url), at = scheme > 0 ? scheme + 3 : 0;
+    struct authority a = {.scheme = scheme, .user = at, .host = at};
     while (url[at] != '\0' && strchr("/?#\\", url[at]) == NULL) {
         if (url[at] == '@')
             a.host = at + 1;
@@ -63,6 +73,24 @@ void secret_url_show_server(const char *url, struct buffer *out)
         buffer_append_string(out, "/" PLUGIN_SECRET_MASK);
     else
         buffer_append_string(out, url + a.end);
+}
+
+bool secret_url_is_chat(const char *url)
+{
+    static const char *const domains[] = {"hooks.slack.com",    "hooks.slack-gov.com", "webhook.office.com",
+                                          "outlook.office.com", "logic.azure.com",     "api.powerplatform.com"};
+    size_t scheme = scheme_size(url);
+    if (scheme == 0)
+        return false;
+    const char *host = url + scheme + 3;
+    size_t size = strcspn(host, ":/?#\"");
+    for (size_t i = 0; i < sizeof domains / sizeof *domains; i++) {
+        size_t domain = strlen(domains[i]);
+        if (size >= domain && strncasecmp(host + size - domain, domains[i], domain) == 0 &&
+            (size == domain || host[size - domain - 1] == '.'))
+            return true;
+    }
+    return false;
 }
 
 /* --- its secrets --- */
@@ -114,10 +142,26 @@ static size_t find_parameter(struct secret_spans *spans, const char *url, size_t
     return end;
 }
 
-void secret_url_find(struct secret_spans *spans, const char *url)
+/* All that follows the server is one secret, unless the last part of the path is a reference. False: there is none. */
+static bool find_path(struct secret_spans *spans, const char *url, const struct authority *a)
+{
+    size_t last = a->end + 1, at = last;
+    if (url[a->end] != '/' || url[at] == '\0')
+        return false;
+    for (; url[at] != '\0' && url[at] != '?'; at = secret_step(url, at))
+        last = url[at] == '/' ? at + 1 : last;
+    if (secret_value_is_open(url + last, at - last))
+        return false;
+    secret_spans_add(spans, url, a->end + 1, at + strlen(url + at), "/", 1);
+    return true;
+}
+
+void secret_url_find(struct secret_spans *spans, const char *url, bool is_chat)
 {
     struct authority a = read_authority(url);
     find_user(spans, url, &a);
+    if (is_chat && find_path(spans, url, &a))
+        return;
     bool in_query = false;
     for (size_t at = a.end; url[at] != '\0' && !spans->too_many;) {
         char c = url[at];

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <chronos/host.h>
+
 #include "base/limits.h"
 #include "run/progress.h"
 
@@ -40,6 +42,7 @@ void attempts_init(struct attempts *attempts, const struct clock *clock, struct 
 static void free_attempt(struct attempt *attempt)
 {
     capture_unref(attempt->capture);
+    masker_unref(attempt->masker);
     free(attempt->overrides);
     buffer_deinit(&attempt->variables);
     buffer_deinit(&attempt->found);
@@ -345,16 +348,26 @@ void attempts_call_ended(struct attempts *attempts, struct attempt *attempt)
     unlock(attempts);
 }
 
-static void set_message(struct attempt *attempt, const char *text)
+static void copy_message(char out[ERROR_TEXT_SIZE], const char *text)
 {
-    size_t size = utf8_cut(text, strlen(text), sizeof attempt->message - 1);
-    memcpy(attempt->message, text, size);
-    attempt->message[size] = '\0';
+    size_t size = utf8_cut(text, strlen(text), ERROR_TEXT_SIZE - 1);
+    memcpy(out, text, size);
+    out[size] = '\0';
+}
+
+/* The next attempt of a notification reads the progress, which has only counts. */
+static void mask_message(struct masker *masker, enum run_trigger trigger, const char *text, char out[ERROR_TEXT_SIZE])
+{
+    copy_message(out, text);
+    size_t progress = trigger == TRIGGER_NOTIFICATION ? run_progress_size(out) : 0;
+    masker_clean(masker, out + progress, ERROR_TEXT_SIZE - progress);
 }
 
 bool attempts_call_failed(struct attempts *attempts, struct attempt *attempt, enum chronos_retry retry,
                           const char *message)
 {
+    char masked[ERROR_TEXT_SIZE];
+    mask_message(attempt->masker, attempt->trigger, message, masked);
     lock(attempts);
     bool contradicts = attempt->completed;
     if (!contradicts) {
@@ -365,7 +378,7 @@ bool attempts_call_failed(struct attempts *attempts, struct attempt *attempt, en
                                                       .outcome = CHRONOS_OUTCOME_FAILED,
                                                       .exit_code = -1,
                                                       .retry = (int32_t)retry};
-            set_message(attempt, message);
+            copy_message(attempt->message, masked);
         }
     }
     attempt->start_returned = true;
@@ -388,7 +401,8 @@ void attempts_call_given_back(struct attempts *attempts, struct attempt *attempt
 
 static bool is_active(const struct attempt *attempt, const struct dispatcher *dispatcher)
 {
-    return attempt != NULL && attempt->dispatcher == dispatcher && attempt->called && !attempt->completed;
+    /* The loop sets `dispatcher` without the lock, before `called`. */
+    return attempt != NULL && attempt->called && attempt->dispatcher == dispatcher && !attempt->completed;
 }
 
 static void lose(struct attempts *attempts, struct attempt *attempt, const char *message, uint64_t now)
@@ -398,7 +412,7 @@ static void lose(struct attempts *attempts, struct attempt *attempt, const char 
     if (!attempt->written_off) {
         attempt->result = (struct chronos_result){
             .struct_size = sizeof attempt->result, .outcome = CHRONOS_OUTCOME_LOST, .exit_code = -1};
-        set_message(attempt, message);
+        copy_message(attempt->message, message);
     }
     post(attempts, attempt);
 }
@@ -433,28 +447,99 @@ void attempts_name_job(struct attempts *attempts, uint64_t token, char *out, siz
     unlock(attempts);
 }
 
-/* --- calls of the executor --- */
+/* --- the way of output --- */
 
-/* Runs on the executor's thread, so that the loop has no work with long output. */
-static void close_capture(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token)
+/* The streams of the masker: those of the capture, then those that the executor sends elsewhere. */
+enum { STREAMS = CHRONOS_STREAM_STDOUT | CHRONOS_STREAM_STDERR };
+static_assert(MASKER_STREAMS == 2 * STREAMS, "each stream has two");
+
+/* References to what output passes, for use without the lock. Each may be NULL. */
+struct outlet {
+    struct masker *masker;
+    struct capture *capture;
+    enum run_trigger trigger;
+};
+
+/* Call it with the lock held. */
+static struct outlet outlet_of(const struct attempt *attempt)
 {
-    struct capture *capture = NULL;
+    return (struct outlet){.masker = attempt->called ? masker_ref(attempt->masker) : NULL,
+                           .capture = attempt->capture != NULL ? capture_ref(attempt->capture) : NULL,
+                           .trigger = attempt->trigger};
+}
+
+static struct outlet find_outlet(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token)
+{
+    struct outlet outlet = {.capture = NULL};
     lock(attempts);
     const struct attempt *attempt = at(attempts, token);
-    if (attempt != NULL && attempt->dispatcher == dispatcher && attempt->capture != NULL)
-        capture = capture_ref(attempt->capture);
+    if (attempt != NULL && attempt->dispatcher == dispatcher)
+        outlet = outlet_of(attempt);
     unlock(attempts);
-    if (capture != NULL)
-        capture_close(capture);
-    capture_unref(capture);
+    return outlet;
 }
+
+static void outlet_deinit(struct outlet *outlet)
+{
+    masker_unref(outlet->masker);
+    capture_unref(outlet->capture);
+}
+
+/* `data` NULL ends the stream. */
+static void mask_stream(struct masker *masker, int32_t index, const struct bytes *data, struct buffer *out)
+{
+    if (data != NULL)
+        masker_write(masker, (uint32_t)index, *data, out);
+    else
+        masker_end(masker, (uint32_t)index, out);
+}
+
+/* Errors are those of capture_append, and NO_MEMORY. */
+static enum status outlet_write(const struct outlet *outlet, int64_t at_ms, int32_t stream, const struct bytes *data)
+{
+    struct buffer masked;
+    if (outlet->masker == NULL)
+        return data != NULL ? capture_append(outlet->capture, at_ms, stream, data->data, data->size) : STATUS_OK;
+    buffer_init(&masked, SIZE_MAX / 2); /* the size of the data limits it */
+    mask_stream(outlet->masker, stream - 1, data, &masked);
+    enum status status = masked.failed == STATUS_OK
+                             ? capture_append(outlet->capture, at_ms, stream, masked.data, masked.size)
+                             : STATUS_NO_MEMORY;
+    buffer_deinit(&masked);
+    return status;
+}
+
+static void close_outlet(const struct attempts *attempts, const struct outlet *outlet)
+{
+    if (outlet->capture == NULL)
+        return;
+    for (int32_t stream = 1; outlet->masker != NULL && stream <= STREAMS; stream++)
+        (void)outlet_write(outlet, attempts->clock->wall_ms(attempts->clock->arg), stream, NULL); /* nobody to tell */
+    capture_close(outlet->capture);
+}
+
+struct capture *attempts_close_capture(struct attempts *attempts, const struct attempt *attempt)
+{
+    lock(attempts);
+    struct outlet outlet = outlet_of(attempt);
+    unlock(attempts);
+    close_outlet(attempts, &outlet);
+    masker_unref(outlet.masker);
+    return outlet.capture;
+}
+
+/* --- calls of the executor --- */
 
 int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
                           const struct chronos_result *result)
 {
     uint64_t now = now_ns(attempts);
     int32_t code = CHRONOS_MISUSE; /* completed before, never started, or of another instance */
-    close_capture(attempts, dispatcher, token);
+    char masked[ERROR_TEXT_SIZE];
+    struct outlet outlet = find_outlet(attempts, dispatcher, token);
+    close_outlet(attempts, &outlet); /* here, so that the loop has no work with long output */
+    mask_message(outlet.masker, outlet.trigger, result->message != NULL ? result->message : "", masked);
+    outlet_deinit(&outlet);
     lock(attempts);
     struct attempt *attempt = at(attempts, token);
     if (attempt != NULL && attempt->dispatcher == dispatcher && attempt->called && !attempt->completed) {
@@ -464,7 +549,7 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
         if (code == CHRONOS_OK) {
             attempt->result = *result;
             attempt->result.message = NULL;
-            set_message(attempt, result->message != NULL ? result->message : "");
+            copy_message(attempt->message, masked);
         }
         post(attempts, attempt);
     }
@@ -472,9 +557,9 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
     return code;
 }
 
-/* The capture of an attempt that accepts output, with a reference. Other codes than OK: none. */
-static int32_t take_capture(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
-                            struct capture **ret)
+/* The outlet of an attempt that accepts output, with a capture. Other codes than OK: none. */
+static int32_t open_outlet(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
+                           struct outlet *ret)
 {
     struct error err;
     int32_t code = CHRONOS_OK;
@@ -487,7 +572,7 @@ static int32_t take_capture(struct attempts *attempts, const struct dispatcher *
                                                      &attempt->capture, &err) != STATUS_OK)
         code = CHRONOS_NOMEM;
     else
-        *ret = capture_ref(attempt->capture);
+        *ret = outlet_of(attempt);
     unlock(attempts);
     return code;
 }
@@ -537,18 +622,52 @@ int32_t attempts_output(struct attempts *attempts, const struct dispatcher *disp
                         const void *data, uint64_t size)
 {
     int64_t at_ms = attempts->clock->wall_ms(attempts->clock->arg);
-    struct capture *capture = NULL;
-    int32_t code = take_capture(attempts, dispatcher, token, &capture);
+    struct outlet outlet = {.capture = NULL};
+    int32_t code = open_outlet(attempts, dispatcher, token, &outlet);
     if (code != CHRONOS_OK)
         return code;
-    enum status status = capture_append(capture, at_ms, stream, data, (size_t)size);
-    capture_unref(capture);
+    enum status status = outlet_write(&outlet, at_ms, stream, &(struct bytes){data, (size_t)size});
+    outlet_deinit(&outlet);
     switch (status) {
     case STATUS_OK:
         return CHRONOS_OK;
     case STATUS_TOO_LARGE:
         return CHRONOS_TOOBIG;
+    case STATUS_NO_MEMORY:
+        return CHRONOS_NOMEM;
     default: /* closed in between */
         return CHRONOS_NOTFOUND;
     }
+}
+
+int32_t attempts_mask(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, int32_t stream,
+                      const struct bytes *data, struct buffer *out)
+{
+    struct outlet outlet = find_outlet(attempts, dispatcher, token);
+    if (outlet.masker != NULL)
+        mask_stream(outlet.masker, STREAMS + stream - 1, data, out);
+    int32_t code = outlet.masker == NULL ? CHRONOS_NOTFOUND : out->failed == STATUS_OK ? CHRONOS_OK : CHRONOS_NOMEM;
+    outlet_deinit(&outlet);
+    return code;
+}
+
+/* The masker of an active run at or after the slot *next, which is then behind it; with a reference. NULL: none. */
+static struct masker *next_masker(struct attempts *attempts, const struct dispatcher *dispatcher, uint32_t *next)
+{
+    struct masker *masker = NULL;
+    lock(attempts);
+    while (masker == NULL && *next < attempts->capacity) {
+        const struct attempt *attempt = attempts->slots[(*next)++];
+        if (is_active(attempt, dispatcher))
+            masker = masker_ref(attempt->masker);
+    }
+    unlock(attempts);
+    return masker;
+}
+
+void attempts_clean(struct attempts *attempts, const struct dispatcher *dispatcher, char *text, size_t capacity)
+{
+    uint32_t next = 0;
+    for (struct masker *masker; (masker = next_masker(attempts, dispatcher, &next)) != NULL; masker_unref(masker))
+        masker_clean(masker, text, capacity);
 }

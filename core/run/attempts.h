@@ -15,6 +15,7 @@
 #include "base/heap.h"
 #include "base/map.h"
 #include "run/capture.h"
+#include "run/masker.h"
 #include "state/command.h"
 
 struct dispatcher;
@@ -78,6 +79,9 @@ struct attempt {
     struct attempt *next_start;
     void (*tried)(void *arg, const struct run_report *report); /* NULL: no trial (run.h) */
     void *tried_arg;
+
+    /* The dispatcher sets it before `called`; other threads read it after that. NULL: the run has no secrets. */
+    struct masker *masker;
 
     /* For the dispatcher, under its lock. */
     struct attempt *queue_next, *queue_previous;
@@ -146,6 +150,8 @@ struct attempt_times {
 struct attempt_times attempts_times(struct attempts *attempts, const struct attempt *attempt);
 /* The output so far, with a reference; NULL: none. */
 struct capture *attempts_capture(struct attempts *attempts, const struct attempt *attempt);
+/* The same after closing it, with the end that the masker has held back. */
+struct capture *attempts_close_capture(struct attempts *attempts, const struct attempt *attempt);
 void attempts_stop_posting(struct attempts *attempts);
 
 /* [any] Wakes the loop without a change of an attempt. */
@@ -180,5 +186,11 @@ bool attempts_note_kept(struct attempts *attempts, const struct dispatcher *disp
                         struct id *ret_execution, uint32_t *ret_number);
 int32_t attempts_output(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, int32_t stream,
                         const void *data, uint64_t size);
+/* Appends masked output that the executor sends elsewhere; `data` NULL ends the stream. NOTFOUND: there are no secrets.
+ */
+int32_t attempts_mask(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, int32_t stream,
+                      const struct bytes *data, struct buffer *out);
+/* Masks the secrets of all active runs of the executor in a text, such as a log line. */
+void attempts_clean(struct attempts *attempts, const struct dispatcher *dispatcher, char *text, size_t capacity);
 
 #endif

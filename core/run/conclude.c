@@ -76,10 +76,9 @@ static bool may_store(struct runner *runner, const struct attempt *attempt, cons
 
 static void keep_output(struct runner *runner, struct attempt *attempt)
 {
-    struct capture *capture = attempts_capture(&runner->attempts, attempt);
+    struct capture *capture = attempts_close_capture(&runner->attempts, attempt);
     if (capture == NULL)
         return;
-    capture_close(capture);
     size_t replicated = runner->config.replicated_output_bytes;
     bool more = capture_exceeds(capture, replicated) || !capture_is_text(capture); /* more than the report can hold */
     /* An execution's record only has the output of its last attempt, and there may be another attempt after this

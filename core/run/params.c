@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "run/json_references.h"
+#include "run/secret_forms.h"
 
 /* --- overrides --- */
 
@@ -122,20 +123,80 @@ static enum status resolve_json(const struct plugin_schema *schema, const struct
     return json_references_resolve(schema, *own, resolver, err);
 }
 
-enum status run_params(const struct plugin_component *component, const struct attempt *attempt,
-                       const struct keyring *keys, struct plugin_params *ret, struct error *err)
+/* --- secrets --- */
+
+/* A resolver that notes the secrets among its values. */
+struct collecting {
+    struct variables variables;
+    const cJSON *config;
+    struct text_set secrets;
+};
+
+static void collect(void *arg, struct bytes secret)
 {
-    struct variables variables = {.rows = buffer_bytes(&attempt->variables), .keys = keys};
-    const struct plugin_secret_resolver resolver = variables_resolver(&variables);
+    secret_forms_add(arg, secret);
+}
+
+static enum status resolve_collecting(void *arg, const char *kind, const char *name, struct buffer *out,
+                                      struct error *err)
+{
+    struct collecting *c = arg;
+    const struct plugin_secret_resolver inner = variables_resolver(&c->variables);
+    const size_t before = out->size;
+    enum status status = inner.resolve(inner.arg, kind, name, out, err);
+    if (status == STATUS_OK && out->size > before &&
+        (strcmp(kind, "var") != 0 || variables_is_secret(&c->variables, name)))
+        plugin_secret_parts(c->config, out->data + before, collect, &c->secrets);
+    return status;
+}
+
+static void wipe_texts(cJSON *value)
+{
+    cJSON *member;
+    if (cJSON_IsString(value))
+        explicit_bzero(value->valuestring, strlen(value->valuestring));
+    cJSON_ArrayForEach(member, value)
+        wipe_texts(member);
+}
+
+static enum status resolve_all(const struct plugin_schema *schema, const struct attempt *attempt, struct collecting *c,
+                               struct plugin_params *ret, struct error *err)
+{
+    const struct plugin_secret_resolver resolver = {.resolve = resolve_collecting, .arg = c};
     cJSON *merged = NULL;
-    enum status status = attempt->overrides != NULL ? overridden(attempt, &merged, err) : STATUS_OK;
+    if (attempt->overrides != NULL && overridden(attempt, &merged, err) != STATUS_OK)
+        return err->code;
+    c->config = merged != NULL ? merged : attempt->job->config;
+    plugin_schema_secrets(schema, c->config, collect, &c->secrets);
+    enum status status = resolve_json(schema, attempt, &resolver, &merged, err);
     if (status == STATUS_OK)
-        status = resolve_json(component->schema, attempt, &resolver, &merged, err);
-    if (status == STATUS_OK)
-        status = plugin_schema_params(component->schema, PLUGIN_SCOPE_JOB,
-                                      merged != NULL ? merged : attempt->job->config, &resolver, ret, err);
+        status = plugin_schema_params(schema, PLUGIN_SCOPE_JOB, merged != NULL ? merged : attempt->job->config,
+                                      &resolver, ret, err);
+    wipe_texts(merged);
     cJSON_Delete(merged);
-    return status == STATUS_OK ? status : error_wrap(err, "config");
+    return status;
+}
+
+enum status run_params(const struct plugin_component *component, struct attempt *attempt, const struct keyring *keys,
+                       struct plugin_params *ret, struct error *err)
+{
+    struct collecting c = {.variables = {.rows = buffer_bytes(&attempt->variables), .keys = keys}};
+    struct plugin_params params = {.count = 0};
+    struct masker *masker = NULL;
+    enum status status = resolve_all(component->schema, attempt, &c, &params, err);
+    if (status == STATUS_OK)
+        status = plugin_params_check_files(&params, err);
+    if (status == STATUS_OK)
+        status = masker_new(&c.secrets, &masker, err);
+    if (status != STATUS_OK) {
+        text_set_deinit(&c.secrets);
+        plugin_params_deinit(&params);
+        return error_wrap(err, "config");
+    }
+    masker_unref(attempt->masker);
+    attempt->masker = masker;
+    *ret = params;
+    return STATUS_OK;
 }
 
 /* --- the environment --- */

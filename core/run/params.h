@@ -13,9 +13,9 @@
 /* Applies an RFC 7396 merge patch to `config` (NULL: {}). Returns a new value; NULL: no memory. */
 cJSON *config_merge(const cJSON *config, const cJSON *patch);
 
-/* The job's config with the run's overrides, checked, with defaults, secrets and variables filled in. INVALID: the
- * config is invalid; other errors may be temporary. */
-must_use enum status run_params(const struct plugin_component *component, const struct attempt *attempt,
+/* The job's config with the run's overrides, checked, with defaults, secrets and variables filled in. Sets
+ * attempt->masker. INVALID: the config is invalid; other errors may be temporary. */
+must_use enum status run_params(const struct plugin_component *component, struct attempt *attempt,
                                 const struct keyring *keys, struct plugin_params *ret, struct error *err);
 
 struct run_environment {

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <chronos/ext/draft/secrets.h>
+
 enum { REST_MAX = 8000 /* a longer line is sent in parts */, PIECE_MAX = 16 * 1024 };
 
 /* Text that one call passes to the host. */
@@ -156,21 +158,55 @@ static void take_lines(struct piece *piece, int stream, const char *data, size_t
     }
 }
 
+/* ---- Secrets ---- */
+
+static bool has_lines(const struct run_output *output)
+{
+    return output->is_separate || output->syslog != NULL;
+}
+
+static void pass_on(struct piece *piece, int32_t stream, const char *data, size_t size)
+{
+    const struct run_output *output = piece->output;
+
+    if (!output->is_separate && size > 0) { /* TOOBIG: the host leaves out the middle of a long output */
+        (void)output->host->ops->output(output->host, output->token, CHRONOS_STREAM_STDOUT | CHRONOS_STREAM_STDERR,
+                                        data, size);
+    }
+    if (has_lines(output)) {
+        take_lines(piece, stream == CHRONOS_STREAM_STDERR ? 1 : 0, data, size);
+    }
+}
+
+/* The host does not see syslog, and would not find a secret with a label in it. `data` NULL ends the stream. */
+static void pass_masked(struct piece *piece, int32_t stream, const struct chronos_bytes *data)
+{
+    const struct run_output *output = piece->output;
+    const struct chronos_host *host = output->host;
+    const struct chronos_secrets *secrets = has_lines(output) ? host->ops->get_extension(host, CHRONOS_SECRETS) : NULL;
+    void *masked = NULL;
+    uint64_t size = 0;
+    int32_t code =
+        secrets != NULL ? secrets->mask(host, output->token, stream, data, &masked, &size) : CHRONOS_NOTFOUND;
+
+    if (code == CHRONOS_OK) {
+        pass_on(piece, stream, masked, (size_t)size);
+        host->ops->release(host, masked);
+    } else if (code == CHRONOS_NOTFOUND && data != NULL) {
+        pass_on(piece, stream, data->data, (size_t)data->size);
+    }
+}
+
 /* ---- Calls of the supervisor ---- */
 
 void run_output_write(struct run_output *output, int32_t stream, pid_t leader, const char *data, size_t size)
 {
-    if (!output->is_separate) {
-        /* TOOBIG: the host leaves out the middle of a long output. */
-        (void)output->host->ops->output(output->host, output->token, CHRONOS_STREAM_STDOUT | CHRONOS_STREAM_STDERR,
-                                        data, size);
-    }
-    if (output->is_separate || output->syslog != NULL) {
-        struct piece piece;
-        piece_init(&piece, output, leader);
-        take_lines(&piece, stream == CHRONOS_STREAM_STDERR ? 1 : 0, data, size);
-        put_out(&piece);
-    }
+    struct piece piece;
+
+    piece_init(&piece, output, leader);
+    pass_masked(&piece, stream == CHRONOS_STREAM_STDERR ? stream : CHRONOS_STREAM_STDOUT,
+                &(struct chronos_bytes){data, size});
+    put_out(&piece);
 }
 
 void run_output_end(struct run_output *output, pid_t leader)
@@ -178,6 +214,8 @@ void run_output_end(struct run_output *output, pid_t leader)
     struct piece piece;
 
     piece_init(&piece, output, leader);
+    pass_masked(&piece, CHRONOS_STREAM_STDOUT, NULL);
+    pass_masked(&piece, CHRONOS_STREAM_STDERR, NULL);
     for (int stream = 0; stream < 2; stream++) {
         while (output->rests[stream].size > 0) {
             take_rest(&piece, stream, false);

@@ -109,7 +109,11 @@ static bool connect_to(struct session *s)
 {
     int64_t until_ns = run_now_ns(s->thread) + (int64_t)s->job->connect_timeout_ms * NS_PER_MS;
     PostgresPollingStatusType state = PGRES_POLLING_WRITING;
+    struct chronos_error err = {.struct_size = sizeof(err)};
 
+    if (sql_job_check_files(s->job, run_host(s->thread), &err) != CHRONOS_OK) {
+        return finish(s, CHRONOS_OUTCOME_FAILED, err.msg);
+    }
     s->connection = begin_connection(s->job);
     if (s->connection == NULL) {
         return finish(s, CHRONOS_OUTCOME_FAILED, "no memory for a connection");

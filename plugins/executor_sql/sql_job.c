@@ -7,6 +7,7 @@
 
 #include <libpq-fe.h>
 
+#include <chronos/ext/draft/secrets.h>
 #include <chronos/plugin_error.h>
 #include <chronos/plugin_time.h>
 #include <chronos/secret_reference.h>
@@ -23,10 +24,10 @@ static bool is_url(const char *text)
     return strncmp(text, "postgresql://", 13) == 0 || strncmp(text, "postgres://", 11) == 0;
 }
 
-/* Settings that make libpq read passwords of the daemon's user, which are not the job's. */
+/* Settings that make libpq read passwords of the daemon's user, which are not the job's, or write its files. */
 static const char *find_refused(const PQconninfoOption *options)
 {
-    static const char *const refused[] = {"passfile", "service", "krbsrvname", "replication"};
+    static const char *const refused[] = {"passfile", "service", "krbsrvname", "replication", "sslkeylogfile"};
 
     for (const PQconninfoOption *option = options; option->keyword != NULL; option++) {
         for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
@@ -99,6 +100,48 @@ int32_t sql_job_check(const struct chronos_run *run, struct chronos_error *err)
 {
     return check(run, true, err);
 }
+
+/* ---- Files in the URL ---- */
+
+static int32_t check_file(const struct chronos_host *host, const PQconninfoOption *option, struct chronos_error *err)
+{
+    static const char *const files[] = {"sslkey", "sslcert", "sslrootcert", "sslcrl", "sslcrldir"};
+    const struct chronos_secrets *secrets = host->ops->get_extension(host, CHRONOS_SECRETS);
+    const bool is_key = strcmp(option->keyword, "sslkey") == 0;
+    const char *colon = strchr(option->val, ':');
+    struct chronos_error why = {.struct_size = sizeof(why)};
+
+    /* "engine:key" makes OpenSSL load the engine, from any file if its name is a path. */
+    if (is_key && colon != NULL && memchr(option->val, '/', (size_t)(colon - option->val)) != NULL) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "url: sslkey: the path must have no colon");
+    }
+    for (size_t i = 0; secrets != NULL && i < sizeof(files) / sizeof(files[0]); i++) {
+        if (strcmp(option->keyword, files[i]) == 0 &&
+            secrets->check_file(host, option->val, is_key, &why) != CHRONOS_OK) {
+            return plugin_error(err, CHRONOS_DENIED, 0, "url: %s: %.200s", files[i], why.msg);
+        }
+    }
+    return CHRONOS_OK;
+}
+
+int32_t sql_job_check_files(const struct sql_job *job, const struct chronos_host *host, struct chronos_error *err)
+{
+    PQconninfoOption *options = PQconninfoParse(job->url, NULL);
+    int32_t status = CHRONOS_OK;
+
+    if (options == NULL) {
+        return plugin_error(err, CHRONOS_NOMEM, 0, "no memory for a connection");
+    }
+    for (const PQconninfoOption *option = options; status == CHRONOS_OK && option->keyword != NULL; option++) {
+        if (option->val != NULL && option->val[0] != '\0') {
+            status = check_file(host, option, err);
+        }
+    }
+    PQconninfoFree(options);
+    return status;
+}
+
+/* ---- Copies ---- */
 
 /* Mistyped placeholders are not refused, because arrays of PostgreSQL have such braces, too. False: out of memory. */
 static bool copy_value(char **ret, const char *text, const struct chronos_run *run)

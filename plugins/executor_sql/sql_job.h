@@ -16,5 +16,7 @@ int32_t sql_job_check(const struct chronos_run *run, struct chronos_error *err);
 /* For run_kind: a struct sql_job, with copies of the parameters. */
 int32_t sql_job_new(const struct chronos_run *run, void **ret, struct chronos_error *err);
 void sql_job_free(void *given); /* accepts NULL */
+/* Refuses a URL that names files which the host does not allow. Blocks. */
+int32_t sql_job_check_files(const struct sql_job *job, const struct chronos_host *host, struct chronos_error *err);
 
 #endif

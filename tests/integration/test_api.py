@@ -927,7 +927,7 @@ class SecretTest(ApiCase):
 
     def test_values_with_a_secret_name(self):
         job = {"name": "shell", "schedule": "@manually", "command": {
-            "command": "echo $DB_PASSWORD $LANG; cat", "stdin": "password: " + self.SECRET,
+            "command": "(echo $DB_PASSWORD $LANG; cat) | tr - _", "stdin": "password: " + self.SECRET,
             "env": {"DB_PASSWORD": self.SECRET, "LANG": "C", "DB": f"postgres://u:{self.SECRET}@db/"}}}
         created = self.node.post(JOBS, job)
         for answer in (created, self.node.get(f"{JOBS}/shell"), self.node.get(JOBS), self.node.post(f"{JOBS}?dry_run=true", {**job, "name": "x"}),
@@ -936,7 +936,7 @@ class SecretTest(ApiCase):
             self.assertNotIn(self.SECRET.encode(), answer.body)
             self.assertIn(b"********", answer.body)
         run = self.node.ended(self.node.trigger("shell")["id"])
-        self.assertEqual(run["output"], f"{self.SECRET} C\npassword: {self.SECRET}")
+        self.assertEqual(run["output"], f"{self.SECRET} C\npassword: {self.SECRET}".replace("-", "_"))
         self.problem(self.node.post(JOBS, {**created.json, "name": "copy"}), 422, "INVALID", field="/config/env/DB_PASSWORD")
         renamed = {**created.json, "config": {"command": "env", "env": {"OTHER": "********"}}}
         self.problem(self.node.put(f"{JOBS}/shell", renamed), 422, "INVALID", field="/config/env/OTHER")
@@ -953,7 +953,7 @@ class SecretTest(ApiCase):
 
     def test_masks_in_content(self):
         """A mask keeps its value if its name occurs once in the text, because equal names have no order."""
-        text = "A_TOKEN=one&two\nB_TOKEN=b\nB_TOKEN=c"
+        text = "A_TOKEN=1&2\nB_TOKEN=b\nB_TOKEN=c"
         job = self.node.create(name="content", schedule="@manually", command={"command": "cat", "stdin": text})
         shown, path = job["config"]["stdin"], f"{JOBS}/content"
         self.assertEqual(shown, "A_TOKEN=********\nB_TOKEN=********\nB_TOKEN=********")
@@ -963,7 +963,7 @@ class SecretTest(ApiCase):
         self.problem(answer, 422, "INVALID", field="/config/stdin")
         self.assertIn("write the values", answer.json["detail"])
         self.assertEqual(self.node.patch(path, {"config": {"stdin": "x\nA_TOKEN=********\nB_TOKEN=d"}}).status, 200)
-        self.assertEqual(self.node.ended(self.node.trigger("content")["id"])["output"], "x\nA_TOKEN=one&two\nB_TOKEN=d")
+        self.assertEqual(self.node.ended(self.node.trigger("content")["id"])["output"], "x\nA_TOKEN=1&2\nB_TOKEN=d")
 
     def test_only_the_address_that_is_called_is_a_server(self):
         hook = {"url": "http://127.0.0.1:9/x", "body": "https://a.example/one", "headers": {"X-Token": self.SECRET}}

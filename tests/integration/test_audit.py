@@ -88,7 +88,7 @@ class Audit(TestCase):
             self.assertEqual(node.put("/api/v1/variables/WHO", {"value": "you"}).status, 201)
             config = {"command": "echo $WHO $DB_PASSWORD", "env": {"WHO": "${var:WHO}", "DB_PASSWORD": "s3cret"}}
             answer = node.post("/api/v1/executors/shell/test", {"config": config})
-            self.assertEqual((answer.status, answer.json["output"]), (200, "you s3cret\n"))
+            self.assertEqual((answer.status, answer.json["output"]), (200, "you ********\n"))
             entries = [json.loads(line) for line in lines(node)]
             self.assertEqual([(e["action"], e["address"]) for e in entries],
                              [("job.create", "127.0.0.1"), ("variable.create", "127.0.0.1"), ("executor.test", "127.0.0.1")])

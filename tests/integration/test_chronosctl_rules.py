@@ -99,7 +99,7 @@ class Resources(ResourcesCase):
             with self.subTest(form=form):
                 self.out("notifier", "set", form, f"--{form}", value)
                 config = self.json("notifier", "get", form)["config"]
-                self.assertEqual((config["form"], config["routing_key" if form == "pagerduty" else "url"]), (form, value))
+                self.assertEqual((config["form"], config["routing_key" if form == "pagerduty" else "url"]), (form, value.replace("/x", "/********")))
         self.out("notifier", "set", "mail", "--email", "a@example.com", "--email", "b@example.com", "--config",
                  '{"host": "localhost", "from": "cron@example.com"}')
         self.out("notifier", "set", "mail", "--email", "c@example.com")

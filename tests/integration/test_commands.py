@@ -43,7 +43,7 @@ class InterpreterTest(CommandCase):
     def test_references_and_their_escape(self):
         env = {"A": "${env:TOKEN}", "B": "$${env:TOKEN}", "C": "${env:-TOKEN}"}
         self.node.create(name="secrets", schedule="@manually", command='echo "$A $B $C"', env=env)
-        self.assertEqual(self.output("secrets"), "s3cret ${env:TOKEN} ${env:-TOKEN}\n")
+        self.assertEqual(self.output("secrets"), "******** ${env:TOKEN} ${env:-TOKEN}\n")
         answer = self.node.post(JOBS, {"name": "x", "schedule": "@manually", "command": "echo ${env:TOKEN}"})
         self.problem(answer, 422, "INVALID", contains="list of processes")
 

@@ -46,8 +46,8 @@ class JsonReferencesTest(TestCase):
             self.assertEqual(self.sent(text.replace("X", "${env:TEXT}")), text.replace("X", VALUE))
 
     def test_input_is_content_and_the_environment_is_not(self):
-        run = self.run_job("shell", command='cat; echo; printf %s "$V"', stdin='["${env:OBJECT}"]', env={"V": '["${env:OBJECT}"]'})
-        self.assertEqual(run["output"], '["{\\"a\\": \\"b\\"}"]\n["{"a": "b"}"]')
+        run = self.run_job("shell", command='(cat; echo; printf %s "$V") | tr a A', stdin='["${env:OBJECT}"]', env={"V": '["${env:OBJECT}"]'})
+        self.assertEqual(run["output"], '["{\\"A\\": \\"b\\"}"]\n["{"A": "b"}"]')  # capitals avoid the mask
 
     def test_values_that_cannot_be_sent(self):
         (self.folder / "binary").write_bytes(b"a\0\xff")

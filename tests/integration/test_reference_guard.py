@@ -1,11 +1,11 @@
 # ctest: once
-"""${file:...} and ${env:...} in a job never reach what belongs to the node, and obey secrets.references."""
+"""${file:...}, ${env:...} and the files in options of a job never reach what belongs to the node, and obey secrets.references."""
 import os
 import tempfile
 import unittest
 from pathlib import Path
 
-from harness import Node, TestCase
+from harness import Node, Receiver, TestCase
 
 OWN, UNLISTED = "belongs to the node itself", "secrets.references"
 
@@ -16,7 +16,7 @@ class References(TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
         (self.folder / "secrets").mkdir()
-        for name, text in (("secrets/hook", "for-jobs"), ("secrets.key", "ab" * 32), ("secrets-2", "other"), ("of-node", "/")):
+        for name, text in (("secrets/hook", "hook"), ("secrets.key", "ab" * 32), ("secrets-2", "other"), ("of-node", "/")):
             (self.folder / name).write_text(text)
 
     def start(self, references="[]"):
@@ -38,6 +38,11 @@ executors:
         self.assertEqual(tried.json.get("output") or "", run["output"] or "", tried)
         return run["output"] if run["status"] == "success" else run["error"]
 
+    def use(self, **tls):
+        """The error of a webhook with these files."""
+        with Receiver() as receiver:
+            return self.node.post("/api/v1/executors/http/test", {"config": {"url": receiver.url, "tls": tls}}).json.get("error") or ""
+
     def test_the_nodes_own_by_any_path(self):
         self.start()
         key, secrets = self.folder / "secrets.key", self.folder / "secrets"
@@ -47,6 +52,10 @@ executors:
         for path in (key, secrets / "soft", secrets / "hard", secrets / "../secrets.key", secrets / "data/chronos-data",
                      self.node.work / "chronos.yaml", f"/proc/self/root{key}", "/proc/self/cmdline", self.folder / "of-node"):
             self.assertIn(OWN, self.read(f"file:{path}"), path)
+        other = f"{self.folder}/secrets-2"
+        for option in ("ca_file", "client_cert", "client_key"):
+            self.assertIn(f"tls.{option}: it {OWN}", self.use(**{"client_cert": other, option: f"{secrets}/soft"}))
+        self.assertEqual(self.use(ca_file=other, client_cert=other, client_key=other), "")
         for name in ("CHRONOS_TOKEN", "CHRONOS_STORAGE_BACKEND", "OF_NODE"):
             self.assertIn(OWN, self.read(f"env:{name}"), name)
         self.assertEqual([self.read(f"file:{self.folder}/secrets-2"), self.read("env:OTHER")], ["other", "other"])
@@ -57,10 +66,14 @@ executors:
         (secrets / "inside").symlink_to("hook")
         (secrets / "outside").symlink_to(self.folder / "secrets-2")
         self.assertEqual([self.read(r) for r in (f"file:{secrets}/hook", f"file:{secrets}/inside", "env:APP", "env:APP_TOKEN")],
-                         ["for-jobs", "for-jobs", "exact", "app"])
+                         ["hook", "hook", "exact", "app"])
         for reference in (f"file:{secrets}-2", f"file:{secrets}/outside", f"file:{secrets}/../secrets-2", "file:/no/such/file",
                           "env:OTHER", "env:APPLE"):
             self.assertIn(UNLISTED, self.read(reference), reference)
+        (self.folder / "secrets-link").symlink_to(secrets / "hook")
+        for path in (f"{secrets}-2", f"{secrets}/outside", f"{secrets}-link"):
+            self.assertIn(UNLISTED, self.use(client_cert=path), path)
+        self.assertEqual(self.use(ca_file=f"{secrets}-2", client_cert=f"{secrets}/inside"), "")
         self.assertIn("No such file", self.read(f"file:{secrets}/missing"))
         self.assertIn(OWN, self.read("env:CHRONOS_TOKEN"))
 

@@ -57,6 +57,17 @@ class SqlTest(TestCase):
         self.assertEqual(run["status"], "success", run)
         self.assertEqual(self.database.ask("SELECT t, j->>0 FROM t3"), f"{PASSWORD}|{PASSWORD}")
 
+    def test_an_error_has_no_secret(self):
+        run, output = self.run_job("quoting", "SELECT $1::int", parameters=["${env:DATABASE_PASSWORD}"])
+        self.assertEqual(run["error"], 'invalid input syntax for type integer: "********" (22P02)')
+        self.assertNotIn(PASSWORD, output)
+
+    def test_a_variable_in_the_statement_gets_a_warning(self):
+        self.node.put("/api/v1/variables/DAYS", {"value": "7"})
+        for name, config in (("text", {"statement": "SELECT ${var:DAYS}"}), ("value", {"statement": "SELECT $1", "parameters": ["${var:DAYS}"]})):
+            job = self.node.create(name=f"days-as-{name}", schedule="@manually", executor="sql", config={"url": self.database.url, **config})
+            self.assertEqual("into parameters" in str(job.get("warnings")), name == "text", job)
+
     def test_the_statement_knows_its_run(self):
         run, output = self.run_job("names", "SELECT current_setting('chronos.execution_id'), current_setting('application_name')")
         self.assertEqual(output.splitlines()[1], f"{run['id']},chronos names")

@@ -67,7 +67,7 @@ class Variables(TestCase):
                 node.start()
             cluster.settle()
             self.assertEqual(first.put("/api/v1/variables/PW", {"value": "s3cret", "secret": True}).status, 201)
-            job = shell('echo "$PW"', PW="${var:PW}")
+            job = shell('echo "$PW" | tr s S', PW="${var:PW}")
             wait_for(lambda: second.post("/api/v1/jobs", {"name": "all", **job, "placement": "all"}).status == 201, "the job to be taken")
             self.assertEqual(third.post("/api/v1/jobs/all/trigger").status, 202)
 
@@ -80,7 +80,7 @@ class Variables(TestCase):
                     self.assertEqual(e["status"], "failed")
                     self.assertIn('the variable "PW": this node has no secrets.key_file', e["error"])
                 else:
-                    self.assertEqual(e["output"], "s3cret\n")
+                    self.assertEqual(e["output"], "S3cret\n")
 
     def test_a_key_is_exchanged(self):
         with Node() as node:
@@ -92,20 +92,20 @@ class Variables(TestCase):
             node.start()
             self.level_2(node)
             old = node.put("/api/v1/variables/PW", {"value": "s3cret", "secret": True}).json["key"]
-            node.create(name="a", **shell('echo "$PW"', PW="${var:PW}"))
+            node.create(name="a", **shell('echo "$PW" | tr s S', PW="${var:PW}"))
             keys.write_text(f"# new first\n{KEYS[1]}\n{KEYS[0]}\n")
             os.kill(node.process.pid, signal.SIGHUP)
             wait_for(lambda: "keys of secret variables read again" in node.log(), "the reload")
-            self.assertEqual(run(node, "a")["output"], "s3cret\n")
+            self.assertEqual(run(node, "a")["output"], "S3cret\n")
             self.assertNotEqual(node.put("/api/v1/variables/PW", {"value": "********"}).json["key"], old)
             keys.write_text(KEYS[1])
             os.kill(node.process.pid, signal.SIGHUP)
             wait_for(lambda: node.log().count("keys of secret variables read again") == 2, "the second reload")
-            self.assertEqual(run(node, "a")["output"], "s3cret\n")
+            self.assertEqual(run(node, "a")["output"], "S3cret\n")
             keys.write_text("nothing")
             os.kill(node.process.pid, signal.SIGHUP)
             wait_for(lambda: "the node keeps the old keys" in node.log(), "the error")
-            self.assertEqual(run(node, "a")["output"], "s3cret\n")
+            self.assertEqual(run(node, "a")["output"], "S3cret\n")
             for file in node.data_dir.rglob("*"):
                 if file.is_file() and "local" not in file.parts:
                     self.assertNotIn(b's3cret"', file.read_bytes(), file)

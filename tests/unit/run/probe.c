@@ -176,6 +176,9 @@ static int32_t probe_reattach(void *self, const struct chronos_run *run, uint32_
     note(self, "reattach %s attempt=%u version=%u", run->execution_id, (unsigned)run->attempt, (unsigned)version);
     if (access(gone, F_OK) == 0)
         return refuse(err, CHRONOS_NOTFOUND, 0, "it is gone");
+    const struct chronos_host *host = ((struct probe *)self)->host;
+    (void)host->ops->output(host, run->run_token, CHRONOS_STREAM_STDOUT, param(run, "text"),
+                            strlen(param(run, "text")));
     return keep(self, run, CHRONOS_OUTCOME_SUCCESS, CHRONOS_OUTCOME_CANCELLED, 0)
                ? CHRONOS_OK
                : refuse(err, CHRONOS_BUSY, 0, "too many runs at once");

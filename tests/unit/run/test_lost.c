@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "run/attempts.h"
+#include "run/secret_forms.h"
 
 enum { RUNS = 4 };
 
@@ -106,10 +107,36 @@ static void test_names(void **state)
     assert_string_equal(name, "");
 }
 
+static void test_secrets_of_active_runs(void **state)
+{
+    struct place *place = *state;
+    struct attempt *run = place->runs[1];
+    struct text_set secrets = {.count = 0};
+    struct id *suspects;
+    struct error err;
+    char line[32] = "cannot use sesame";
+    secret_forms_add(&secrets, (struct bytes){"sesame", 6});
+    assert_int_equal(masker_new(&secrets, &run->masker, &err), STATUS_OK);
+    attempts_clean(&place->attempts, ended, line, sizeof line);
+    assert_string_equal(line, "cannot use ********");
+
+    /* Streams take turns within a secret, and the last bytes are held back when the process ends. */
+    static const char *const parts[] = {"1 ses", "2 ", "ame se"};
+    for (int i = 0; i < 3; i++)
+        assert_int_equal(attempts_output(&place->attempts, ended, run->token, 1 + i % 2, parts[i], strlen(parts[i])),
+                         CHRONOS_OK);
+    assert_int_equal(attempts_lose(&place->attempts, ended, 0, "gone", &suspects), 2);
+    struct capture *capture = attempts_close_capture(&place->attempts, run);
+    assert_string_equal(capture_kept(capture).data, "1 2 ******** se");
+    capture_unref(capture);
+    free(suspects);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-    const struct CMUnitTest tests[] = {TEST(test_all_are_lost), TEST(test_one_is_suspect), TEST(test_given_back),
+    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(test_secrets_of_active_runs, setup, teardown),
+                                       TEST(test_all_are_lost), TEST(test_one_is_suspect), TEST(test_given_back),
                                        TEST(test_names)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

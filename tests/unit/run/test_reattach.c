@@ -14,7 +14,7 @@ static int setup(void **state)
 {
     (void)state;
     temporary_directory(directory);
-    return 0;
+    return setenv("CHRONOS_TEST_SECRET", "sesame", 1);
 }
 
 static int teardown(void **state)
@@ -39,7 +39,9 @@ static void live(int to_parent, bool is_cancelled)
     node_open(&node, directory, &node_defaults);
     node_wait(&node, cluster_feature_level(node.cluster) >= 2);
     gate_path(&node, "end", gate);
-    (void)snprintf(members, sizeof members, "\"executor\":\"probe\",\"config\":{\"act\":\"detached\",\"gate\":\"%s\"}",
+    (void)snprintf(members, sizeof members,
+                   "\"executor\":\"probe\",\"config\":{\"act\":\"detached\",\"gate\":\"%s\","
+                   "\"text\":\"${env:CHRONOS_TEST_SECRET}\"}",
                    gate);
     struct id job = node_job(&node, "job", members), run = node_trigger(&node, &job, NULL);
     node_wait(&node, run_in_phase(&node, &run, PHASE_RUNNING) && kept_rows(&node) == 1);
@@ -68,6 +70,17 @@ static struct id run_and_crash(bool is_cancelled)
     return run;
 }
 
+static void expect_output(struct node *node, const struct id *run, const char *text)
+{
+    struct buffer out;
+    uint64_t total;
+    bool is_done;
+    buffer_init(&out, 100);
+    OK(runner_output(node->runner, run, 1, 0, 99, &out, &total, &is_done, &failure));
+    assert_string_equal(out.data, text);
+    buffer_deinit(&out);
+}
+
 static void test_a_run_goes_on(void **state)
 {
     struct node node;
@@ -79,6 +92,7 @@ static void test_a_run_goes_on(void **state)
     struct open_run open = run_open(&node, &run);
     assert_int_equal(open.session, node.runner->session);
     assert_int_equal(open.attempt, 1);
+    expect_output(&node, &run, "********");
     gate_open(&node, "end");
     node_wait(&node, run_ended(&node, &run));
     assert_int_equal(run_outcome(&node, &run), RUN_SUCCESS);

@@ -1,0 +1,31 @@
+/* Replaces the secrets of one attempt by PLUGIN_SECRET_MASK in its output and errors. Secrets that overlap get one
+ * mask. A text that ends after the first RUN_SECRET_MIN or more bytes of a secret was cut there, so these get one too.
+ *
+ * Any thread. It has a lock of its own, and takes no other. The last reference frees it. */
+#ifndef CHRONOS_RUN_MASKER_H
+#define CHRONOS_RUN_MASKER_H
+
+#include "base/error.h"
+#include "run/text_set.h"
+
+/* Each has its own beginning of a secret, because streams take turns anywhere. */
+enum { MASKER_STREAMS = 6 };
+
+struct masker;
+
+/* Takes the texts, also if it fails. *ret is NULL if there are none. Errors are those in secrets->failed. */
+must_use enum status masker_new(struct text_set *secrets, struct masker **ret, struct error *err);
+struct masker *masker_ref(struct masker *masker); /* both accept NULL */
+void masker_unref(struct masker *masker);
+
+/* Appends the masked bytes. Holds back only an end that may be the beginning of a secret. Without memory it sets
+ * out->failed, and all further output is lost. */
+void masker_write(struct masker *masker, uint32_t stream, struct bytes data, struct buffer *out);
+/* Appends what it has held back. */
+void masker_end(struct masker *masker, uint32_t stream, struct buffer *out);
+
+/* Masks a message in place, and cuts it to `capacity` with its NUL. A message may have cut a value before a quote,
+ * "..." or " (". `masker` may be NULL. */
+void masker_clean(struct masker *masker, char *text, size_t capacity);
+
+#endif
