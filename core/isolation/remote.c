@@ -300,14 +300,29 @@ static bool take_output(struct remote *remote, struct reader *body)
     return true;
 }
 
-static bool take_log(struct reader *body)
+/* Masks the secrets of the plugin's runs. */
+static void write_log(const struct remote *remote, enum log_level level, struct log_field *fields)
+{
+    const struct plugin_sink *sink = remote->node.sink;
+    char masked[WIRE_LOG_FIELDS_MAX][PLUGIN_LOG_LINE_MAX + 1];
+    for (size_t i = 1; sink->clean != NULL && fields[i].key != NULL; i++) {
+        if (fields[i].kind != LOG_KIND_STRING || fields[i].as.string == NULL)
+            continue;
+        (void)snprintf(masked[i], sizeof masked[i], "%s", fields[i].as.string); /* the limit of a plugin's line */
+        sink->clean(sink->arg, masked[i], sizeof masked[i]);
+        fields[i].as.string = masked[i];
+    }
+    log_write(level, fields);
+}
+
+static bool take_log(const struct remote *remote, struct reader *body)
 {
     enum log_level level;
     struct log_field fields[WIRE_LOG_FIELDS_MAX + 1];
     if (!wire_take_log(body, &level, fields))
         return false;
     if (log_enabled(level))
-        log_write(level, fields);
+        write_log(remote, level, fields);
     return true;
 }
 
@@ -316,9 +331,13 @@ static bool take_failed(struct remote *remote, struct reader *body)
     const struct wire_return failure = wire_take_return(body);
     if (!reader_done(body))
         return false;
+    char text[sizeof remote->failure];
+    (void)snprintf(text, sizeof text, "the plugin cannot continue: %s", failure.message);
+    if (remote->node.sink->clean != NULL)
+        remote->node.sink->clean(remote->node.sink->arg, text, sizeof text);
     wake_lock(&remote->wake);
     remote->has_failed = true;
-    (void)snprintf(remote->failure, sizeof remote->failure, "the plugin cannot continue: %s", failure.message);
+    memcpy(remote->failure, text, sizeof text);
     wake_unlock(&remote->wake);
     return true;
 }
@@ -334,7 +353,7 @@ static bool take_frame(void *arg, struct wire_frame *frame)
     case WIRE_OUTPUT:
         return take_output(remote, &frame->body);
     case WIRE_LOG:
-        return take_log(&frame->body);
+        return take_log(remote, &frame->body);
     case WIRE_FAILED:
         return take_failed(remote, &frame->body);
     default:

@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include <chronos/ext/draft/reattach.h>
+#include <chronos/ext/draft/secrets.h>
+#include <chronos/plugin_error.h>
 
 #include "base/fatal.h"
 #include "base/limits.h"
@@ -69,6 +71,12 @@ void plugin_log_limit_report(struct plugin_host_data *data)
         say_dropped(data, dropped);
 }
 
+static void clean(const struct plugin_host_data *data, char *text, size_t capacity)
+{
+    if (data->sink.clean)
+        data->sink.clean(data->sink.arg, text, capacity);
+}
+
 static void log_limited(struct plugin_host_data *data, enum log_level level, const char *event, const char *key,
                         const char *text)
 {
@@ -77,10 +85,13 @@ static void log_limited(struct plugin_host_data *data, enum log_level level, con
         return;
     if (dropped)
         say_dropped(data, dropped);
+    char masked[PLUGIN_LOG_LINE_MAX + 1];
+    (void)snprintf(masked, sizeof masked, "%s", text); /* no caller has a longer one */
+    clean(data, masked, sizeof masked);
     const struct log_field fields[] = {{.key = event},
                                        LOG_STRING("plugin", data->component->plugin_name),
                                        LOG_STRING("instance", data->label),
-                                       LOG_STRING(key, text),
+                                       LOG_STRING(key, masked),
                                        {.key = NULL}};
     log_write(level, fields);
 }
@@ -306,6 +317,7 @@ static void host_fail(const struct chronos_host *host, const struct chronos_erro
         from.sys_errno = given->sys_errno;
         from.flags = given->flags;
         (void)plugin_text_clean(from.msg, sizeof from.msg, given->msg, strnlen(given->msg, sizeof given->msg));
+        clean(data, from.msg, sizeof from.msg);
     }
     /* Logged without the rate limit, because nobody may miss this line. */
     LOG_ERROR("plugin instance failed", LOG_STRING("plugin", data->component->plugin_name),
@@ -338,6 +350,42 @@ static int32_t host_keep(const struct chronos_host *host, uint64_t run_token, ui
 
 static const struct chronos_reattach_host reattach_table = {.struct_size = sizeof reattach_table, .keep = host_keep};
 
+static int32_t host_mask(const struct chronos_host *host, uint64_t run_token, int32_t stream,
+                         const struct chronos_bytes *data, void **out_data, uint64_t *out_size)
+{
+    struct plugin_host_data *of = host->data;
+    struct buffer masked;
+    if (stream < CHRONOS_STREAM_STDOUT || stream > (CHRONOS_STREAM_STDOUT | CHRONOS_STREAM_STDERR) ||
+        (data && !data->data && data->size > 0)) {
+        misbehaviour(of, "mask() was called with an unknown stream or without data");
+        return CHRONOS_INVALID;
+    }
+    buffer_init(&masked, SIZE_MAX / 2); /* the size of the data limits it */
+    int32_t code = of->sink.mask(of->sink.arg, run_token, stream,
+                                 data ? &(struct bytes){data->data, (size_t)data->size} : NULL, &masked);
+    void *copy = code == CHRONOS_OK ? host_alloc(host, masked.size) : NULL;
+    if (copy) {
+        *out_data = masked.size > 0 ? memcpy(copy, masked.data, masked.size) : copy;
+        *out_size = masked.size;
+    }
+    buffer_deinit(&masked);
+    return code == CHRONOS_OK && !copy ? CHRONOS_NOMEM : code;
+}
+
+static int32_t host_check_file(const struct chronos_host *host, const char *path, int32_t is_secret,
+                               struct chronos_error *err)
+{
+    struct error why;
+    (void)host; /* all instances have the same guard */
+    enum status status = plugin_check_file(path, is_secret != 0, &why);
+    if (status == STATUS_OK)
+        return CHRONOS_OK;
+    return plugin_error(err, status == STATUS_FORBIDDEN ? CHRONOS_DENIED : CHRONOS_IO, 0, "%.200s", why.message);
+}
+
+static const struct chronos_secrets secrets_table = {
+    .struct_size = sizeof secrets_table, .mask = host_mask, .check_file = host_check_file};
+
 /* NULL for every unknown id. */
 static const void *host_get_extension(const struct chronos_host *host, const char *id)
 {
@@ -346,6 +394,8 @@ static const void *host_get_extension(const struct chronos_host *host, const cha
         return NULL;
     if (strcmp(id, CHRONOS_REATTACH) == 0)
         return data->sink.keep ? &reattach_table : NULL;
+    if (strcmp(id, CHRONOS_SECRETS) == 0)
+        return data->sink.mask ? &secrets_table : NULL;
     return strcmp(id, CHRONOS_PROCESS_START) == 0 ? &data->process_start : plugin_extensions_get(&data->extensions, id);
 }
 

@@ -28,6 +28,10 @@ struct plugin_sink {
     void (*resumed)(void *arg);
     /* The name of a run's job for the log; "" if the run is unknown. NULL: the sink knows no names. */
     void (*name_job)(void *arg, uint64_t run_token, char *out, size_t out_size);
+    /* Appends masked output of a run (CHRONOS_SECRETS). NULL: the plugin does not get that extension. */
+    int32_t (*mask)(void *arg, uint64_t run_token, int32_t stream, const struct bytes *data, struct buffer *out);
+    /* Masks the secrets of the active runs in a text for the log. NULL: there are none. */
+    void (*clean)(void *arg, char *text, size_t capacity);
 };
 
 struct plugin_instance {

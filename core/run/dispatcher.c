@@ -313,6 +313,18 @@ static int32_t sink_output(void *arg, uint64_t token, int32_t stream, const void
     return attempts_output(dispatcher->config.attempts, dispatcher, token, stream, data, size);
 }
 
+static int32_t sink_mask(void *arg, uint64_t token, int32_t stream, const struct bytes *data, struct buffer *out)
+{
+    const struct dispatcher *dispatcher = arg;
+    return attempts_mask(dispatcher->config.attempts, dispatcher, token, stream, data, out);
+}
+
+static void sink_clean(void *arg, char *text, size_t capacity)
+{
+    const struct dispatcher *dispatcher = arg;
+    attempts_clean(dispatcher->config.attempts, dispatcher, text, capacity);
+}
+
 static int32_t sink_keep(void *arg, uint64_t token, uint32_t version, const struct chronos_bytes *data)
 {
     return reattach_keep(arg, token, version, (struct bytes){data->data, (size_t)data->size});
@@ -392,6 +404,8 @@ enum status dispatcher_new(const struct dispatcher_config *config, struct dispat
                                      .keep = config->component->isolated == NULL ? sink_keep : NULL,
                                      .ended = sink_ended,
                                      .resumed = sink_resumed,
+                                     .mask = sink_mask,
+                                     .clean = sink_clean,
                                      .name_job = sink_name_job};
     enum status status = plugin_instance_new(config->component, config->component->id, config->options, config->clock,
                                              &sink, &dispatcher->instance, err);

@@ -60,6 +60,11 @@ class Masks(TestCase):
         self.assertEqual(set(head.rpartition("\n...")[0]), {"*", "\n"})
         self.assertEqual(set(tail), {"*", "\n"})
 
+    def test_labels_and_syslog(self):
+        run = self.start(command='printf "1 %s2\\n" "$A" >&2', env={"A": "${var:LINES}"}, streams="separate", syslog=True)
+        self.assertEqual(self.node.ended(run)["output"], f"stderr: 1 {MASK}\nstderr: 2\n")
+        self.assertEqual([self.syslog.recv(9999).decode().partition("]: ")[2] for _ in range(2)], [f"1 {MASK}", "2"])
+
     def test_errors_and_messages(self):
         with Receiver() as chat:
             self.assertEqual(self.node.put("/api/v1/notifiers/told", {"webhook": {"url": chat.url, "form": "json"}, "group_wait": "0s"}).status, 201)

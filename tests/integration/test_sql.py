@@ -62,6 +62,12 @@ class SqlTest(TestCase):
         self.assertEqual(run["error"], 'invalid input syntax for type integer: "********" (22P02)')
         self.assertNotIn(PASSWORD, output)
 
+    def test_files_of_the_node_in_the_url(self):
+        front = self.database.url + ("&" if "?" in self.database.url else "?")
+        for name in ("sslkey", "sslcert", "sslrootcert", "sslcrl"):
+            run, _ = self.run_job(name, "SELECT 1", url=f"{front}{name}={self.node.work}/chronos%2Eyaml")
+            self.assertIn(f"url: {name}: it belongs to the node itself", run["error"])
+
     def test_a_variable_in_the_statement_gets_a_warning(self):
         self.node.put("/api/v1/variables/DAYS", {"value": "7"})
         for name, config in (("text", {"statement": "SELECT ${var:DAYS}"}), ("value", {"statement": "SELECT $1", "parameters": ["${var:DAYS}"]})):
