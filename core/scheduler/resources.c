@@ -87,6 +87,7 @@ void resources_rezone(struct scheduler *s, const struct zone *before, const stru
     struct named_calendar *calendar;
     while ((calendar = map_next(&s->calendars, &cursor)) != NULL)
         calendar_rezone(calendar->calendar, before, after);
+    s->calendars_version++; /* jobs forget their searches */
 }
 
 const struct calendar *scheduler_calendar(const struct scheduler *s, const char *name)
@@ -114,6 +115,7 @@ static const struct calendar_rules *calendars_of(const struct scheduler *s, stru
     rules->calendars.exclude_count = find_calendars(s, rules->given.exclude, rules->exclude);
     rules->calendars.only_count = find_calendars(s, rules->given.only, rules->only);
     rules->calendars_version = s->calendars_version;
+    rules->searched = (struct long_search){.from_ms = INT64_MAX};
     return &rules->calendars;
 }
 
@@ -183,19 +185,11 @@ bool job_leaves_out(struct scheduler *s, struct job *job, int64_t at_ms)
            calendar_rules_refuse(calendars_of(s, job->rules), schedule_zone(job->schedule), at_ms, &ignored) >= 0;
 }
 
-bool job_next_allowed(struct scheduler *s, const struct job *job, int64_t from_ms, int64_t *ret_ms)
+static bool skip_calendars(struct scheduler *s, struct job *job, struct schedule_cursor *cursor, int64_t *slot_ms)
 {
     const struct calendar_rules *calendars = job->rules != NULL ? calendars_of(s, job->rules) : NULL;
-    int64_t slot_ms, until_ms, limit_ms = from_ms + SEARCH_MS;
-    while (job_next_slot(job, from_ms, &slot_ms) && slot_ms <= limit_ms) {
-        if (calendars == NULL ||
-            calendar_rules_refuse(calendars, schedule_zone(job->schedule), slot_ms, &until_ms) < 0) {
-            *ret_ms = slot_ms;
-            return true;
-        }
-        from_ms = until_ms - 1 > slot_ms ? until_ms - 1 : slot_ms;
-    }
-    return false;
+    return calendars == NULL || calendars->exclude_count + calendars->only_count == 0 ||
+           rules_skip_refused(job->rules, cursor, slot_ms);
 }
 
 /* Times must not go back between calls. */
@@ -215,14 +209,12 @@ bool job_next_running(struct scheduler *s, struct job *job, int64_t slot_ms, int
     struct pause_sweep sweep;
     int64_t until_ms;
     uint32_t hops = 0;
-    bool is_found = true;
+    struct schedule_cursor cursor = schedule_cursor_of(job->schedule);
+    bool is_found = skip_calendars(s, job, &cursor, &slot_ms);
     job_sweep_begin(s, job->serial, slot_ms, &sweep);
-    while (is_found &&
-           (pauses_refuse(&sweep, slot_ms, &hops, &until_ms) || calendars_refuse(s, job, slot_ms, &until_ms))) {
-        if (until_ms - 1 > slot_ms)
-            slot_ms = until_ms - 1;
-        is_found = slot_ms < limit_ms && job_next_slot(job, slot_ms, &slot_ms);
-    }
+    while (is_found && pauses_refuse(&sweep, slot_ms, &hops, &until_ms))
+        is_found = until_ms <= limit_ms && job_next_slot(job, until_ms - 1, &slot_ms) &&
+                   skip_calendars(s, job, &cursor, &slot_ms);
     pause_sweep_end(&sweep);
     if (is_found)
         *ret_ms = slot_ms;

@@ -105,6 +105,24 @@ bool rules_next_slot(const struct job *job, int64_t from_ms, int64_t *ret_ms)
     return true;
 }
 
+bool rules_skip_refused(struct rules *rules, struct schedule_cursor *cursor, int64_t *slot_ms)
+{
+    enum { STEPS_WORTH_KEEPING = 100 };
+    struct long_search search = rules->searched;
+    if (*slot_ms < search.from_ms || *slot_ms > search.until_ms) {
+        const uint64_t steps_before = cursor->steps;
+        search.from_ms = *slot_ms;
+        search.is_found =
+            schedule_search_allowed(cursor, &rules->calendars, *slot_ms - 1, &search.until_ms) == SLOT_FOUND;
+        if (!search.is_found) /* the next search comes long before the first slot that this one has not seen */
+            search.until_ms -= (search.until_ms - search.from_ms) / 2;
+        if (cursor->steps - steps_before >= STEPS_WORTH_KEEPING)
+            rules->searched = search;
+    }
+    *slot_ms = search.until_ms;
+    return search.is_found && (rules->given.end_ms == 0 || *slot_ms < rules->given.end_ms);
+}
+
 bool job_has_end(const struct job *job)
 {
     return job->schedule != NULL &&

@@ -93,6 +93,10 @@ struct rules {
     uint64_t calendars_version; /* that `calendars` are of */
     const struct calendar *exclude[JOB_CALENDARS_MAX], *only[JOB_CALENDARS_MAX];
     struct calendar_rules calendars;
+    struct long_search {           /* the last one in these calendars */
+        int64_t from_ms, until_ms; /* a search that begins in between has the same result */
+        bool is_found;             /* until_ms is the slot */
+    } searched;
     struct heap_node silence; /* key: when `silent` is due */
     int64_t since_ms;         /* as in job_tally */
     bool is_silent, note_in_flight;
@@ -308,6 +312,9 @@ bool job_sends_messages(const struct job *job); /* accepts NULL */
 must_use enum status rules_set(struct scheduler *s, struct job *job, const struct job_spec *spec);
 void rules_free(struct scheduler *s, struct job *job);
 bool rules_next_slot(const struct job *job, int64_t from_ms, int64_t *ret_ms);
+/* Moves *slot_ms to the first slot from there on that rules->calendars allow. False: there is none, or the cursor's
+ * budget is used up. For readers only: decisions judge each slot when it is due. */
+bool rules_skip_refused(struct rules *rules, struct schedule_cursor *cursor, int64_t *slot_ms);
 /* As schedule_next, within start_at and end_at. */
 static inline bool job_next_slot(const struct job *job, int64_t from_ms, int64_t *ret_ms)
 {
@@ -347,8 +354,6 @@ must_use enum status paused_name_changed(struct scheduler *s, struct bytes chang
 struct pause_sweep;
 /* As pause_sweep_begin, for times from `from_ms` on. */
 void job_sweep_begin(struct scheduler *s, uint64_t serial, int64_t from_ms, struct pause_sweep *ret);
-/* The next slot that no calendar refuses, whatever is paused. */
-bool job_next_allowed(struct scheduler *s, const struct job *job, int64_t from_ms, int64_t *ret_ms);
 /* The first slot from slot_ms on that is neither refused nor paused. */
 bool job_next_running(struct scheduler *s, struct job *job, int64_t slot_ms, int64_t *ret_ms);
 struct lock *lock_find(struct scheduler *s, const char *name); /* NULL: no memory */
