@@ -19,6 +19,7 @@
 #include "api/job_replay.h"
 #include "api/job_rights.h"
 #include "api/job_scope.h"
+#include "api/job_variables.h"
 #include "api/job_version.h"
 #include "api/team_census.h"
 #include "api/team_rules.h"
@@ -665,6 +666,10 @@ static bool check_overrides(struct edit *edit, const struct job_present *present
                                              overrides, &params, &next->refusal.errors);
     if (status != STATUS_OK)
         return refuse_document(edit, false, status, next);
+    if (!variables_check_run(state_of(edit), &edit->caller->scope, present->document, &params, &next->refusal.errors)) {
+        plugin_params_deinit(&params);
+        return refuse_document(edit, false, STATUS_INVALID, next);
+    }
     buffer_clear(&edit->overrides);
     json_print(&edit->overrides, overrides);
     memcpy(edit->name, present->spec.name, sizeof edit->name);

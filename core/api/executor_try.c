@@ -119,6 +119,7 @@ static void run(struct operation *operation, const struct outcome *outcome)
                                 .document = buffer_bytes(&data->job.text),
                                 .timeout_ms = data->job.spec.timeout_ms,
                                 .team = teams_of_scope(&api->teams, &operation->caller.scope),
+                                .scope = &operation->caller.scope,
                                 .ended = on_ended,
                                 .arg = operation};
     (void)outcome;
@@ -203,6 +204,8 @@ static enum status read_job(struct api *api, const cJSON *body, const char *exec
                                           .feature_level = cluster_feature_level_agreed(api->config.cluster),
                                           .now_ms = cluster_wall_ms(api->config.cluster),
                                           .job = &id,
+                                          .scope = &api->caller.scope,
+                                          .is_trial = true,
                                           .state = cluster_state(api->config.cluster)};
     struct caller caller = api->caller;
     enum status code = STATUS_INVALID;

@@ -36,7 +36,8 @@ struct job_defaults {
     uint32_t feature_level;      /* of the cluster; options of a higher level are refused */
     int64_t now_ms;              /* a schedule without a run after this time is refused */
     const struct id *job;        /* for which H picks its values; NULL: not known */
-    const struct scope *scope;   /* has the jobs on which it may newly depend; NULL: all */
+    const struct scope *scope;   /* of the caller, for what the job depends on and names; NULL: all */
+    bool is_trial;               /* the config runs without a job, so it needs no tags */
     bool is_dry_run;             /* variables may still be missing */
     const struct state *state;   /* has the jobs that it may depend on, and variables; NULL (fuzzing): there are none */
 };

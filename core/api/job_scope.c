@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/jobs.h"
+#include "api/notifier_scope.h"
 #include "state/selection.h"
 
 bool scope_has_job(struct state_view *view, uint64_t serial, const struct scope *scope)
@@ -11,9 +12,10 @@ bool scope_has_job(struct state_view *view, uint64_t serial, const struct scope 
     if (scope_is_all(scope))
         return true;
     state_get_label(view, serial, &job);
-    const bool is_in = job.name[0] != '\0' && !job_name_is_hidden(job.name) && scope_matches(scope, job.name, job.tags);
+    const bool is_in = job.name[0] != '\0' && scope_matches(scope, job.name, job.tags);
+    const bool is_hidden = job_name_is_hidden(job.name);
     job_label_deinit(&job);
-    return is_in;
+    return is_hidden ? scope_has_notifier(view, serial, scope) : is_in;
 }
 
 /* The execution is the last parameter of both "/executions/:execution" and "/jobs/:job/executions/:execution". */

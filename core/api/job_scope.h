@@ -5,7 +5,8 @@
 
 #include "api/api_internal.h"
 
-/* These read the view, unless the scope is all jobs. Notifiers, and what is not there, belong to no smaller scope. A
+/* These read the view, unless the scope is all jobs. What is not there belongs to no smaller scope; for notifiers see
+ * scope_has_notifier. A
  * deleted job that has runs belongs where it last did. */
 bool scope_has_job(struct state_view *view, uint64_t serial, const struct scope *scope);
 bool scope_has_run(struct state_view *view, const struct id *execution, const struct scope *scope);

@@ -103,13 +103,15 @@ bool variables_read(const struct job_defaults *defaults, struct job_document *jo
 {
     const bool has_any = job->text.failed == STATUS_OK && strstr(job->text.data, "${var:") != NULL;
     cJSON *document = has_any ? cJSON_ParseWithLength(job->text.data, job->text.size) : NULL;
-    struct search search = {
-        .user = {.state = defaults->state, .scope = defaults->scope, .tags = resource_tags(document)},
-        .warnings = defaults->is_dry_run ? &job->warnings : NULL,
-        .names = &job->lists[JOB_LIST_VARIABLES],
-        .report = report,
-        .arg = arg,
-        .errors = errors};
+    struct search search = {.user = {.state = defaults->state,
+                                     .scope = defaults->scope,
+                                     .tags = resource_tags(document),
+                                     .is_trial = defaults->is_trial},
+                            .warnings = defaults->is_dry_run ? &job->warnings : NULL,
+                            .names = &job->lists[JOB_LIST_VARIABLES],
+                            .report = report,
+                            .arg = arg,
+                            .errors = errors};
     buffer_init(search.names, JOB_DOCUMENT_MAX);
     read_params(&search, &job->params);
     if (search.names->size > 0)

@@ -81,6 +81,7 @@ must_use enum status runner_output_marks(struct runner *runner, const struct id 
                                          struct buffer *out, struct error *err);
 
 struct run_report;
+struct scope;
 struct team;
 /* A config that this node runs once, without a job. The cluster does not know the run. */
 struct trial {
@@ -88,7 +89,8 @@ struct trial {
     const char *name;
     struct bytes document; /* of a job: its executor and config count */
     int64_t timeout_ms;
-    const struct team *team; /* of the caller; NULL: none */
+    const struct team *team;   /* of the caller; NULL: none */
+    const struct scope *scope; /* of the caller, for variables with tags; NULL: all jobs */
     /* Called once, on the loop, not during runner_try. The report is borrowed; kind REPORT_RELEASED: it did not start.
      */
     void (*ended)(void *arg, const struct run_report *report);

@@ -72,6 +72,8 @@ enum status runner_try(struct runner *runner, const struct trial *trial, struct 
         job_unref(job);
         return status;
     }
+    if (trial->scope != NULL)
+        variables_withhold(&variables, &(struct variables_user){.caller = trial->scope});
     attempt->tried = trial->ended;
     attempt->tried_arg = trial->arg;
     attempt->job = job;

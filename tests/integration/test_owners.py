@@ -174,6 +174,21 @@ class Owners(CtlCase):
         self.assertEqual((replay["status"], replay["output"]), ("failed", ""))
         self.assertIn('the variable "it" serves only jobs that have its tags', replay["error"])
 
+    def test_tests_and_triggers_with_a_config(self):
+        self.ask("root", "PUT", "variables/it", 201, {"value": "of prod", "tags": PROD})
+        self.node.create(**job("one", {**A, **PROD}))
+        for path, status in (("executors/shell/test", 200), ("jobs/one/trigger", 202)):
+            self.ask("a", "POST", path, 422, {"config": READS}, 'there is no variable "it"')
+            self.ask("a", "POST", path, 422, {"config": {**READS, "env": {"IT": "${var:later}"}}}, 'there is no variable "later"')
+            for who in ("a-prod", "root"):
+                run = self.ask(who, "POST", path, status, {"config": READS})
+                self.assertEqual((self.node.ended(run["id"]) if status == 202 else run)["output"], "of prod\n")
+        self.ask("root", "PATCH", "jobs/one", 200, {"config": READS})
+        self.ask("a", "POST", "jobs/one/trigger", 422, {"config": {"command": "env"}})
+        self.ask("a", "POST", "jobs/one/trigger", 202)
+        self.node.create(**job("two", A))
+        self.ask("root", "POST", "jobs/two/trigger", 422, {"config": READS}, "serves only jobs with the tags stage=prod")
+
     def test_notifiers_name_variables_as_jobs_do(self):
         self.ask("b", "PUT", "variables/it", 201, {"value": "of b"})
         self.ask("a", "PUT", "notifiers/n", 422, {"executor": "shell", "config": READS}, "there is no variable")
@@ -182,6 +197,24 @@ class Owners(CtlCase):
         self.assertEqual(self.node.ended(self.ask("b", "POST", "notifiers/n/test", 202)["id"])["output"], "of b\n")
 
     # --- notifiers ---
+
+    def test_a_team_reads_the_messages_of_its_notifier(self):
+        self.ask("a", "PUT", "notifiers/it", 201, {"command": 'echo "$CHRONOS_EVENT_JOB"', "group_wait": "0s"})
+        self.ask("root", "PUT", "notifiers/shared", 201, {"command": "true"})
+        for name, tags in (("of-b", B), ("of-a", A)):
+            self.node.create(**job(name, tags, command="false"))
+            self.run_of(name)
+        (message,) = wait_for(lambda: self.ask("viewer", "GET", "notifiers/it/executions", 200)["executions"], "a message")
+        self.node.ended(message["id"])
+        self.assertEqual(self.ask("viewer", "GET", f"executions/{message['id']}", 200)["output"], "of-a\n")
+        self.assertIn("ended: success", self.by("a", "notifier", "test", "it", "--wait")[0])
+        self.assertIn("messages:", self.by("viewer", "notifier", "get", "it")[0])
+        self.ask("a", "GET", "notifiers/shared/executions", 403)
+        self.ask("a", "POST", "notifiers/shared/test", 403)
+        for method, path in (("GET", "notifiers/it/executions"), ("POST", "notifiers/it/test"), ("GET", f"executions/{message['id']}")):
+            self.ask("b", method, path, 404)
+        for who, path in (("b", "executions"), ("a", "jobs"), ("a", "jobs?overview=true"), ("a", "attention")):
+            self.assertNotIn("notifier:", json.dumps(self.ask(who, "GET", path, 200)))
 
     def test_a_job_keeps_a_notifier_whose_tags_it_lacks(self):
         document = {"command": 'echo "$CHRONOS_EVENT_JOB"', "tags": B, "group_wait": "0s"}

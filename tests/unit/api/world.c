@@ -322,8 +322,10 @@ void ask(enum http_method method, const char *path, const char *if_match, const 
 {
     send_request(method, path, if_match, body);
     play();
-    if (world.answer.count == 0) /* lists are read on the thread pool */
+    if (world.answer.count == 0) { /* lists are read, and some changes reviewed, on the thread pool */
         (void)uv_run(&world.loop, UV_RUN_DEFAULT);
+        play();
+    }
     assert_int_equal(world.answer.count, 1);
 }
 
