@@ -121,6 +121,8 @@ static void put_notifier(struct resource_edit *edit, const struct resource *pres
     }
     int64_t version = present != NULL ? present->row.version : 0;
     write_notifier(edit, present, stored, document);
+    edit->warnings = document->job.warnings;
+    job_warnings_init(&document->job.warnings);
     if (!ask_executor(edit, version, &document->job, next))
         return;
     struct job_put put = {.id = present != NULL ? present->job : scheduler_new_id(config->scheduler, edit->now_ms),

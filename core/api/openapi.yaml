@@ -1160,6 +1160,7 @@ types:
     group_wait: duration
     output?: boolean
     health?: JobHealth
+    warnings?: list of text - in the answer to a change
     version?: integer
     created_at?: time
     updated_at?: time
@@ -1178,6 +1179,7 @@ types:
     value: text - "********" for a secret
     secret: boolean
     key?: text - name of the key that has encrypted the secret
+    warnings?: list of text - in the answer to a change
     tags?: map of text - absent if it is shared
     version?: integer
     created_at?: time

@@ -5,6 +5,7 @@
 #define CHRONOS_API_RESOURCE_H
 
 #include "api/api_internal.h"
+#include "api/job_warnings.h"
 #include "api/lock_users.h"
 
 /* What the state has. `row.document` is an object that begins with the name or id. */
@@ -41,10 +42,11 @@ struct resource_edit {
     char if_match[256];            /* "": none */
     bool if_none;                  /* If-None-Match: * */
     bool dry_run;
-    struct buffer text;    /* the request's body; its bytes count in api->edits_bytes */
-    cJSON *body;           /* the same, parsed for the current attempt; NULL: REMOVE */
-    int64_t now_ms;        /* of the current attempt */
-    struct buffer written; /* the document after this change */
+    struct buffer text;           /* the request's body; its bytes count in api->edits_bytes */
+    cJSON *body;                  /* the same, parsed for the current attempt; NULL: REMOVE */
+    int64_t now_ms;               /* of the current attempt */
+    struct buffer written;        /* the document after this change */
+    struct job_warnings warnings; /* that `build` adds to the answer */
     int64_t version, created_ms;
     bool has_key, is_replay; /* the request has an idempotency key; an earlier one with it made the change */
     struct idempotency key;

@@ -24,6 +24,7 @@ static void discard(void *data)
     cJSON_Delete(edit->body);
     buffer_deinit(&edit->text);
     buffer_deinit(&edit->written);
+    job_warnings_deinit(&edit->warnings);
     explicit_bzero(edit->secret, sizeof edit->secret);
     free(edit);
 }
@@ -58,6 +59,12 @@ static void append_secret(const struct resource_edit *edit, struct buffer *body)
     buffer_appendf(body, ",\"token\":\"%s\"}", edit->secret);
 }
 
+static void append_warnings(const struct resource_edit *edit, struct buffer *body)
+{
+    if (!job_warnings_empty(&edit->warnings) && !edit->is_read_only && !edit->caller->is_old_chronosctl)
+        job_warnings_append(&edit->warnings, body);
+}
+
 static enum status write_answer(const struct operation *operation, struct buffer *body, char headers[HEADERS_SIZE],
                                 struct error *err)
 {
@@ -79,6 +86,8 @@ static enum status write_answer(const struct operation *operation, struct buffer
         etag_header((uint32_t)resource.row.version, etag);
         status = resource_write(api, &view, edit->type, edit->name, &resource, &reader, body, err);
         append_secret(edit, body);
+        if (status == STATUS_OK)
+            append_warnings(edit, body);
     } else if (status == STATUS_NOT_FOUND) { /* a replay, and the resource is deleted */
         struct json_writer w = json_writer_on(body);
         json_object_begin(&w);
@@ -134,6 +143,7 @@ static void answer_preview(struct operation *operation, int64_t same_version)
     else
         buffer_append(&body, document.data, document.size);
     if (status == STATUS_OK) {
+        append_warnings(edit, &body);
         answer_json(operation->api, operation->token, 200, &body, etag);
         operation_end(operation);
     } else {
@@ -311,6 +321,8 @@ static void build(struct resource_edit *edit, struct buffer *command, int64_t *r
             resource.row.updated_by = (struct bytes){NULL, 0};
         }
         buffer_clear(&edit->written);
+        job_warnings_deinit(&edit->warnings);
+        job_warnings_init(&edit->warnings);
         (edit->type->has_tags ? build_with_tags : edit->type->build)(edit, &view, present, command, next);
         if (next->step == RESOURCE_PROPOSE && !edit->dry_run)
             next->audit = describe(edit, present);

@@ -78,9 +78,13 @@ static enum status write_wanted(struct resource_edit *edit, const struct resourc
     buffer_append_string(&value, ""); /* it may be read without a stored one */
     if (present != NULL)
         status = variable_read(keys, edit->name, present->row.document, &before, &value, err);
-    const bool is_same = present != NULL && status == STATUS_OK && !edit->changes_tags &&
-                         before.is_secret == wanted->is_secret &&
-                         (wanted->keeps_value || strcmp(value.data != NULL ? value.data : "", wanted->value) == 0);
+    const bool has_same_value =
+        present != NULL && status == STATUS_OK &&
+        (wanted->keeps_value || strcmp(value.data != NULL ? value.data : "", wanted->value) == 0);
+    const bool is_same = has_same_value && !edit->changes_tags && before.is_secret == wanted->is_secret;
+    if (has_same_value && wanted->is_secret && !before.is_secret)
+        job_warnings_add(&edit->warnings, "/value",
+                         "was no secret so far, so the audit log has it; give it a new value");
     if (!is_same && edit->caller->role != ROLE_ADMINISTRATOR)
         edit->reviews |= REVIEW_READERS;
     if (is_same && (!before.is_secret || has_current_key(edit, &before))) {

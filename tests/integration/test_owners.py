@@ -8,7 +8,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from ctl import DIFFERENT, NOT_FOUND, REFUSED, USAGE, CtlCase
-from harness import Node, wait_for
+from harness import Node, Receiver, TestCase, wait_for
 
 ROOT_TOKEN = f"chr_{1:064x}"
 A, B, PROD = {"team": "a"}, {"team": "b"}, {"stage": "prod"}
@@ -25,17 +25,21 @@ def job(name, tags, **more):
     return {"name": name, "schedule": "@manually", "command": "true", "tags": tags, **more}
 
 
+def guarded(**more):
+    node = Node(**more)
+    for name, text in (("tokens", f"root:{hashlib.sha256(ROOT_TOKEN.encode()).hexdigest()}"), ("keys", "0123456789abcdef" * 4)):
+        (node.work / name).write_text(text + "\n")
+        (node.work / name).chmod(0o600)
+    node.config = (f"auth: {{tokens_file: {node.work}/tokens}}\nsecrets: {{key_file: {node.work}/keys}}\n"
+                   + ("executors: {shell: {allowed_users: [nobody]}}\n" if os.geteuid() == 0 else ""))
+    node.headers = {"Authorization": f"Bearer {ROOT_TOKEN}"}
+    return node
+
+
 class Owners(CtlCase):
     @classmethod
     def setUpClass(cls):
-        cls.node = Node()
-        for name, text in (("tokens", f"root:{hashlib.sha256(ROOT_TOKEN.encode()).hexdigest()}"), ("keys", "0123456789abcdef" * 4)):
-            (cls.node.work / name).write_text(text + "\n")
-            (cls.node.work / name).chmod(0o600)
-        cls.node.config = (f"auth: {{tokens_file: {cls.node.work}/tokens}}\nsecrets: {{key_file: {cls.node.work}/keys}}\n"
-                           + ("executors: {shell: {allowed_users: [nobody]}}\n" if os.geteuid() == 0 else ""))
-        cls.node.headers = {"Authorization": f"Bearer {ROOT_TOKEN}"}
-        cls.node.start()
+        cls.node = guarded().start()
         cls.server = f"127.0.0.1:{cls.node.port}"
         wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] == 3, "feature level 3")
         cls.tokens = {"root": ROOT_TOKEN}
@@ -216,6 +220,14 @@ class Owners(CtlCase):
         for who, path in (("b", "executions"), ("a", "jobs"), ("a", "jobs?overview=true"), ("a", "attention")):
             self.assertNotIn("notifier:", json.dumps(self.ask(who, "GET", path, 200)))
 
+    def test_a_team_sees_that_its_notifier_fails(self):
+        with Receiver(lambda path, nth: (400, {}, b"")) as receiver:
+            self.ask("a", "PUT", "notifiers/it", 201, {"webhook": receiver.url, "group_wait": "0s"})
+            self.node.create(**job("of-a", A, command="false"))
+            self.run_of("of-a")
+            wait_for(lambda: self.ask("viewer", "GET", "attention", 200)["notifiers"], "the notifier to fail")
+            self.assertEqual(self.ask("b", "GET", "attention", 200)["notifiers"], [])
+
     def test_a_job_keeps_a_notifier_whose_tags_it_lacks(self):
         document = {"command": 'echo "$CHRONOS_EVENT_JOB"', "tags": B, "group_wait": "0s"}
         self.ask("root", "PUT", "notifiers/it", 201, document)
@@ -268,6 +280,11 @@ class Owners(CtlCase):
 
     # --- chronosctl ---
 
+    def test_warnings(self):
+        self.assertIn("another store", self.by("a", "notifier", "set", "it", "--webhook", "http://127.0.0.1:1/", "--header", "X-Key: ${vault:x}")[1])
+        self.assertEqual(self.by("a", "variable", "set", "it", "plain")[1], "")
+        self.assertIn("the audit log has it", self.by("a", "variable", "set", "it", "--keep-value", "--secret")[1])
+
     def test_chronosctl_sets_and_keeps_tags(self):
         self.by("root", "variable", "set", "it", "--secret", "--tag", "team=a", stdin="hidden value\n")
         self.by("root", "lock", "set", "it", "3")
@@ -304,6 +321,17 @@ class Owners(CtlCase):
         self.by("a", "job", "diff", "-f", path)
         self.assertEqual(self.by("a", "job", "apply", "-f", path)[0].count("unchanged"), 9)
         self.assertEqual(self.by("viewer", "notifier", "get", "shared")[1], "")
+
+
+class Level2(TestCase):
+    def test_tags_need_level_3(self):
+        with guarded(environment={"CHRONOS_TEST_FEATURE_LEVEL": "2"}) as node:
+            token = node.post("/api/v1/tokens", {"name": "a", "role": "editor", "tags": A}).json["token"]
+            for kind, (document, _, _) in KINDS.items():
+                path = f"/api/v1/{kind}/it"
+                self.problem(node.put(path, document, headers={"Authorization": f"Bearer {token}"}), 403, "FORBIDDEN", "feature level 3")
+                self.assertEqual(node.put(path, {**document, "tags": A}).status, 201 if kind == "notifiers" else 422)
+                self.assertLess(node.put(path, {**document, "tags": {}}).status, 300)
 
 
 if __name__ == "__main__":
