@@ -106,7 +106,7 @@ static bool is_left_out(const struct backfill_row *row, int64_t position)
 }
 
 /* `homes` of a job with placement `all`: one run on each. */
-static void add_slot(struct scheduler *s, const struct job *job, int64_t slot_ms, struct backfill_slot *slots,
+static void add_slot(struct scheduler *s, struct job *job, int64_t slot_ms, struct backfill_slot *slots,
                      struct backfill *command, int64_t now_ms)
 {
     uint32_t homes = demand_is_for_all(job->demand) ? nodes_of_all(s, job) : 0;
@@ -121,7 +121,7 @@ static void add_slot(struct scheduler *s, const struct job *job, int64_t slot_ms
 
 /* The next slots; cursor and position of `command` follow them. Calendars were asked when the backfill began: those
  * slots are in `left_out`. */
-static void take_slots(struct scheduler *s, const struct job *job, const struct backfill_row *row, int64_t room,
+static void take_slots(struct scheduler *s, struct job *job, const struct backfill_row *row, int64_t room,
                        struct backfill_slot *slots, struct backfill *command, int64_t now_ms)
 {
     struct backfill_row *at = &command->row;

@@ -1,4 +1,4 @@
-/* What runs need from a node, and the queues of runs that wait for one. */
+/* What runs need from a node. */
 #include <assert.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -14,20 +14,31 @@ void demands_init(struct scheduler *s)
     heap_init(&s->waiting[1]);
 }
 
+static void free_demand(struct demand *demand)
+{
+    heap_deinit(&demand->turns[0].waiting);
+    heap_deinit(&demand->turns[1].waiting);
+    free(demand);
+}
+
 void demands_deinit(struct scheduler *s)
 {
     uint32_t cursor = 0;
     struct demand *demand;
-    heap_deinit(&s->waiting[0]); /* before the queues in it are freed, because it marks them as removed */
+    assert(s->waiting_runs == 0);
+    heap_deinit(&s->waiting[0]);
     heap_deinit(&s->waiting[1]);
     while ((demand = map_next(&s->demands, &cursor)) != NULL)
-        free(demand);
+        free_demand(demand);
     map_deinit(&s->demands);
 }
 
 /* --- storing each demand once --- */
 
-enum { DEMAND_KEY_MAX = 1 + NODE_TEXT_SIZE + EXECUTOR_TEXT_SIZE + NODE_TAGS_MAX * NODE_TAG_TEXT_SIZE };
+enum {
+    DEMAND_KEY_MAX = sizeof(struct demand_head) + JOB_NAME_TEXT_SIZE + NODE_TEXT_SIZE + EXECUTOR_TEXT_SIZE +
+                     NODE_TAGS_MAX * NODE_TAG_TEXT_SIZE
+};
 
 struct demand_key {
     size_t size;
@@ -46,6 +57,16 @@ static void key_add_text(struct demand_key *key, const char *text)
     key_add(key, text, strlen(text) + 1);
 }
 
+static void key_begin(struct demand_key *key, struct demand_head head, const char *team, const char *node,
+                      const char *executor)
+{
+    key->size = 0;
+    key_add(key, &head, sizeof head);
+    key_add_text(key, team);
+    key_add_text(key, node);
+    key_add_text(key, executor);
+}
+
 /* A new reference; NULL: no memory. */
 static struct demand *demand_ref(struct scheduler *s, const struct demand_key *key)
 {
@@ -54,8 +75,6 @@ static struct demand *demand_ref(struct scheduler *s, const struct demand_key *k
         demand->references++;
         return demand;
     }
-    if (heap_reserve(&s->waiting[0], s->demands.count + 1) || heap_reserve(&s->waiting[1], s->demands.count + 1))
-        return NULL;
     demand = calloc(1, sizeof *demand + key->size);
     if (demand == NULL)
         return NULL;
@@ -66,16 +85,19 @@ static struct demand *demand_ref(struct scheduler *s, const struct demand_key *k
         free(demand);
         return NULL;
     }
+    memcpy(&demand->head, key->bytes, sizeof demand->head);
+    demand->team = team_share_ref(s, key->bytes + sizeof demand->head);
     return demand;
 }
 
-struct demand *demand_of_job(struct scheduler *s, const struct job_spec *spec)
+static struct demand *demand_of_job(struct scheduler *s, const struct job_spec *spec)
 {
-    struct demand_key key = {.size = 0};
-    char placement = (char)spec->placement;
-    key_add(&key, &placement, 1);
-    key_add_text(&key, "");
-    key_add_text(&key, spec->executor);
+    struct demand_key key;
+    const struct membership membership = job_find_team(s, spec->serial);
+    const struct demand_head head = {.teams_version = membership.teams_version,
+                                     .placement = (uint16_t)spec->placement,
+                                     .is_internal = spec->rules.tells != 0 || strcmp(spec->name, BACKUP_JOB) == 0};
+    key_begin(&key, head, membership.team, "", spec->executor);
     for (uint32_t i = 0; i < spec->node_tag_count; i++)
         key_add_text(&key, spec->node_tags[i]);
     return demand_ref(s, &key);
@@ -83,12 +105,13 @@ struct demand *demand_of_job(struct scheduler *s, const struct job_spec *spec)
 
 bool demand_is_for_all(const struct demand *demand)
 {
-    return demand->key[0] == PLACEMENT_ALL;
+    return demand->head.placement == PLACEMENT_ALL;
 }
 
 static const char *node_of(const struct demand *demand)
 {
-    return demand->key + 1;
+    const char *team = demand->key + sizeof demand->head;
+    return team + strlen(team) + 1;
 }
 
 static const char *executor_of(const struct demand *demand)
@@ -103,30 +126,35 @@ static const char *first_tag(const struct demand *demand)
     return executor + strlen(executor) + 1;
 }
 
+static void key_add_tags(struct demand_key *key, const struct demand *demand)
+{
+    key_add(key, first_tag(demand), (size_t)(demand->key + demand->key_size - first_tag(demand)));
+}
+
 void demand_describe(const struct demand *demand, char *out, size_t size)
 {
     const char *end = demand->key + demand->key_size;
+    const struct team *team = demand->team->team;
     size_t used = (size_t)snprintf(out, size, "the executor \"%s\"", executor_of(demand));
     for (const char *tag = first_tag(demand); tag < end && used < size; tag += strlen(tag) + 1)
         used += (size_t)snprintf(out + used, size - used, " and the tag %s", tag);
-    if (demand->key[0] == PLACEMENT_LEADER && used < size)
+    if (team != NULL && team->node_tag_count > 0 && used < size)
+        used += (size_t)snprintf(out + used, size - used, " and the node_tags of the team \"%s\"", team->name);
+    if (demand->head.placement == PLACEMENT_LEADER && used < size)
         (void)snprintf(out + used, size - used, " and is the leader");
 }
 
+/* A pinned run stays on its node, whatever the job's placement is. Only the team can keep it from there. */
 struct demand *demand_of_run(struct scheduler *s, const struct job *job, const char *executor, const char *node)
 {
-    struct demand_key key = {.size = 0};
-    bool is_free =
-        job != NULL &&
-        node[0] == '\0'; /* a pinned run stays on its node, whatever the job's placement and the node's tags are */
-    char placement = is_free ? job->demand->key[0] : PLACEMENT_ANY;
-    key_add(&key, &placement, 1);
-    key_add_text(&key, node);
-    key_add_text(&key, executor);
-    if (is_free) {
-        const char *tags = first_tag(job->demand), *end = job->demand->key + job->demand->key_size;
-        key_add(&key, tags, (size_t)(end - tags));
-    }
+    struct demand_key key;
+    struct demand_head head = job != NULL ? job->demand->head : (struct demand_head){.placement = PLACEMENT_ANY};
+    const bool is_free = job != NULL && node[0] == '\0';
+    if (!is_free)
+        head.placement = PLACEMENT_ANY;
+    key_begin(&key, head, job != NULL ? job->demand->team->name : "", node, executor);
+    if (is_free)
+        key_add_tags(&key, job->demand);
     return demand_ref(s, &key);
 }
 
@@ -134,10 +162,9 @@ void demand_release(struct scheduler *s, struct demand *demand)
 {
     if (demand == NULL || --demand->references > 0)
         return;
-    assert(demand->queues[0].runs.count == 0 &&
-           demand->queues[1].runs.count == 0);                    /* otherwise a run would still refer to it */
     (void)map_remove(&s->demands, demand->key, demand->key_size); /* the removed demand is freed here */
-    free(demand);
+    team_share_unref(s, demand->team);
+    free_demand(demand);
 }
 
 static void ask_for(struct scheduler *s, struct run *run, struct demand *demand)
@@ -158,21 +185,39 @@ enum status run_pin(struct scheduler *s, struct run *run, const char *node)
     return STATUS_OK;
 }
 
-enum status job_set_demand(struct scheduler *s, struct job *job, const struct job_spec *spec)
+/* Takes the reference to `demand`; NULL: there was no memory. */
+static enum status replace_demand(struct scheduler *s, struct job *job, struct demand *demand)
 {
-    struct demand *before = job->demand, *demand = demand_of_job(s, spec);
+    struct demand *before = job->demand;
     if (demand == NULL)
         return STATUS_NO_MEMORY;
     job->demand = demand;
-    for (struct run *run = job->runs; run != NULL && demand != before; run = run->job_next) {
+    for (struct run *run = demand != before ? job_oldest_run(job) : NULL; run != NULL; run = run->job_previous) {
         struct demand *changed = demand_of_run(s, job, executor_of(run->demand), node_of(run->demand));
         if (changed == NULL)
             return STATUS_NO_MEMORY;
+        node_vacate(s, run);
         ask_for(s, run, changed);
+        node_occupy(s, run);
         run_classify(s, run);
     }
     demand_release(s, before);
     return STATUS_OK;
+}
+
+enum status job_set_demand(struct scheduler *s, struct job *job, const struct job_spec *spec)
+{
+    return replace_demand(s, job, demand_of_job(s, spec));
+}
+
+enum status job_set_team(struct scheduler *s, struct job *job, struct membership membership)
+{
+    struct demand_key key;
+    struct demand_head head = job->demand->head;
+    head.teams_version = membership.teams_version;
+    key_begin(&key, head, membership.team, "", executor_of(job->demand));
+    key_add_tags(&key, job->demand);
+    return replace_demand(s, job, demand_ref(s, &key));
 }
 
 /* --- nodes that fit --- */
@@ -189,7 +234,7 @@ static bool has_text(const char *text, const char *texts, size_t text_size, uint
 static bool answers(const struct scheduler *s, const struct node *node, const struct demand *demand)
 {
     const char *end = demand->key + demand->key_size;
-    if (demand->key[0] == PLACEMENT_LEADER && s->leading && strcmp(node->name, s->node_id) != 0)
+    if (demand->head.placement == PLACEMENT_LEADER && s->leading && strcmp(node->name, s->node_id) != 0)
         return false;
     if (node_of(demand)[0] != '\0' && strcmp(node_of(demand), node->name) != 0)
         return false;
@@ -201,6 +246,14 @@ static bool answers(const struct scheduler *s, const struct node *node, const st
     return true;
 }
 
+static bool serves_team(const struct node *node, const struct team *team)
+{
+    for (uint32_t i = 0; team != NULL && i < team->node_tag_count; i++)
+        if (!has_text(team->node_tags[i], (const char *)node->tags, sizeof node->tags[0], node->tag_count))
+            return false;
+    return true;
+}
+
 static_assert(COMMAND_NODES_MAX <= 32, "a node is a bit");
 
 uint32_t demand_nodes(const struct scheduler *s, struct demand *demand)
@@ -208,67 +261,33 @@ uint32_t demand_nodes(const struct scheduler *s, struct demand *demand)
     if (demand->nodes_version == s->nodes_version)
         return demand->nodes;
     demand->nodes_version = s->nodes_version;
-    demand->nodes = 0;
-    for (uint32_t i = 0; i < s->node_count; i++)
-        demand->nodes |= (uint32_t)answers(s, &s->nodes[i], demand) << i;
+    demand->nodes = demand->nodes_without_team = 0;
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        demand->nodes_without_team |= (uint32_t)answers(s, &s->nodes[i], demand) << i;
+        demand->nodes |= (uint32_t)serves_team(&s->nodes[i], demand->team->team) << i;
+    }
+    demand->nodes &= demand->nodes_without_team;
     return demand->nodes;
 }
 
 /* --- waiting runs --- */
 
-static bool is_catchup(const struct run *run)
-{
-    return run->trigger == TRIGGER_CATCHUP;
-}
-
-void queue_settle(struct scheduler *s, struct run_queue *queue, bool catchup)
-{
-    struct heap *waiting = &s->waiting[catchup];
-    if (queue->runs.head == NULL) {
-        heap_remove(waiting, &queue->turn);
-        return;
-    }
-    enum status status = heap_set(waiting, &queue->turn, queue->runs.head->ticket);
-    assert(status == STATUS_OK); /* memory was reserved when the demand was made */
-}
-
-struct run_queue *queue_first(const struct scheduler *s, bool catchup)
-{
-    struct heap_node *top = heap_peek(&s->waiting[catchup]);
-    return top == NULL ? NULL : (struct run_queue *)((char *)top - offsetof(struct run_queue, turn));
-}
-
 void run_enqueue(struct scheduler *s, struct run *run)
 {
     if (gate_holds(s, run)) {
         gate_push(s, run);
-        expiry_watch(s, run);
-        return;
+    } else {
+        turn_join(s, run);
+        team_wait_watch(run);
     }
-    struct run_queue *queue = &run->demand->queues[is_catchup(run)];
-    run->ticket = ++s->tickets;
-    run_list_push(&queue->runs, run);
-    queue_settle(s, queue, is_catchup(run));
     expiry_watch(s, run);
 }
 
 void run_unlist(struct scheduler *s, struct run *run)
 {
-    struct run_queue *queue = &run->demand->queues[is_catchup(run)];
-    bool was_queued = run->list == &queue->runs;
-    run_list_remove(run);
+    if (run->is_in_turn)
+        turn_leave(s, run);
+    else
+        run_list_remove(run);
     heap_remove(&s->expiries, &run->expiry);
-    if (was_queued)
-        queue_settle(s, queue, is_catchup(run));
-}
-
-uint32_t demands_count_waiting(const struct scheduler *s)
-{
-    uint32_t count = 0;
-    for (int c = 0; c < 2; c++)
-        for (uint32_t i = 0; i < s->waiting[c].count; i++) {
-            const char *turn = (const char *)s->waiting[c].nodes[i];
-            count += ((const struct run_queue *)(turn - offsetof(struct run_queue, turn)))->runs.count;
-        }
-    return count;
 }

@@ -125,7 +125,7 @@ void event_release(struct scheduler *s, const struct id *item)
 
 /* --- a run for events --- */
 
-static void add_homes(struct scheduler *s, const struct job *job, struct trigger_run *command, int64_t now_ms)
+static void add_homes(struct scheduler *s, struct job *job, struct trigger_run *command, int64_t now_ms)
 {
     uint32_t nodes = nodes_of_all(s, job);
     for (uint32_t i = 0; i < s->node_count; i++) {

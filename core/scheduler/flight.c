@@ -5,6 +5,11 @@
 
 #include "scheduler/scheduler_internal.h"
 
+bool flight_can_begin(const struct scheduler *s)
+{
+    return s->command_count < SCHEDULER_COMMANDS_MAX && s->flight_count < FLIGHTS_MAX;
+}
+
 struct flight *flight_begin(struct scheduler *s, enum command_type type)
 {
     if (s->command_count == SCHEDULER_COMMANDS_MAX) {
@@ -19,8 +24,6 @@ struct flight *flight_begin(struct scheduler *s, enum command_type type)
         s->flight_count++;
         flight->type = type;
         flight->count = 0;
-        for (uint32_t n = 0; n < COMMAND_NODES_MAX; n++)
-            flight->placed[n] = flight->placed_catchup[n] = 0;
         return flight;
     }
     return NULL; /* a result frees an element, and scheduler_run is called after each result */
@@ -40,21 +43,23 @@ bool flight_add(struct flight *flight, union flight_item item)
     return true;
 }
 
-void flight_place(struct scheduler *s, struct flight *flight, int node, bool catchup)
+void flight_place(struct scheduler *s, struct flight *flight, const struct place_request *request)
 {
-    s->nodes[node].active++;
-    s->nodes[node].placed = ++s->placements;
-    flight->placed[node]++;
-    if (catchup) {
-        s->nodes[node].active_catchup++;
-        flight->placed_catchup[node]++;
+    if (flight->place_count == flight->place_capacity) {
+        flight->place_capacity = flight->place_capacity == 0 ? 64 : flight->place_capacity * 2;
+        flight->places = must_have(reallocarray(flight->places, flight->place_capacity, sizeof *flight->places));
     }
+    flight->places[flight->place_count++] = place_take(s, request);
+    s->nodes[request->node].placed = ++s->placements;
+    if (!request->demand->head.is_internal)
+        team_served(s, request->demand->team);
 }
 
 void flight_place_slot(struct scheduler *s, struct flight *flight, struct job *job, int node, bool catchup)
 {
-    (void)job;
-    flight_place(s, flight, node, catchup);
+    flight_place(
+        s, flight,
+        &(struct place_request){.demand = job->demand, .serial = job->serial, .node = node, .is_catchup = catchup});
 }
 
 void flight_end(struct scheduler *s, struct flight *flight)
@@ -123,10 +128,8 @@ static void release_item(struct scheduler *s, enum command_type type, const unio
 void flight_release(struct scheduler *s, struct flight *flight)
 {
     s->rewinds -= flight->type == COMMAND_REWIND;
-    for (uint32_t n = 0; n < s->node_count; n++) {
-        s->nodes[n].active -= flight->placed[n];
-        s->nodes[n].active_catchup -= flight->placed_catchup[n];
-    }
+    while (flight->place_count > 0)
+        place_free(s, &flight->places[--flight->place_count]);
     flight->used = false;
     s->flight_count--;
     flight->generation++;

@@ -26,7 +26,7 @@ static bool lacks_node(const struct scheduler *s, const struct job *job, bool is
 }
 
 /* "": the job can run. */
-static void find_hold(const struct scheduler *s, const struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
+static void find_hold(struct scheduler *s, struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
 {
     const struct job_rules *rules = job->rules != NULL ? &job->rules->given : NULL;
     why[0] = '\0';
@@ -39,10 +39,11 @@ static void find_hold(const struct scheduler *s, const struct job *job, bool is_
     if (rules != NULL && rules->variables.size > 0 && s->config.lacks_key != NULL &&
         s->config.lacks_key(s->config.key_arg, rules->variables, why))
         return;
+    (void)job_follow_teams(s, job);         /* the demand is current either way */
     (void)lacks_node(s, job, is_held, why); /* it writes the answer */
 }
 
-void hold_watch(struct scheduler *s, const struct job *job)
+void hold_watch(struct scheduler *s, struct job *job)
 {
     char why[ERROR_TEXT_SIZE];
     struct watched *watched = watched_find(s, job->serial);
@@ -55,7 +56,7 @@ void hold_watch(struct scheduler *s, const struct job *job)
 
 bool hold_look(struct scheduler *s, struct watched *watched, struct holding *holding)
 {
-    const struct job *job = scheduler_job(s, watched->serial);
+    struct job *job = scheduler_job(s, watched->serial);
     struct hold *hold = &holding->items[holding->count];
     if (job == NULL || (!job->enabled && watched->hold == 0))
         return false;
@@ -100,8 +101,9 @@ static struct holds survey_nodes(struct scheduler *s, int64_t now_ms)
 
 static void scan_jobs(struct scheduler *s)
 {
-    const struct job *job = NULL;
-    for (int i = 0; i < JOBS_PER_TURN && (job = job_table_next(&s->jobs, &s->holds.cursor)) != NULL; i++)
+    struct job *job = NULL;
+    const int most = s->teams.count > 0 ? TEAM_LOOKUPS_PER_TURN : JOBS_PER_TURN;
+    for (int i = 0; i < most && (job = job_table_next(&s->jobs, &s->holds.cursor)) != NULL; i++)
         hold_watch(s, job);
     s->holds.is_scanning = job != NULL;
     s->again |= s->holds.is_scanning;

@@ -151,31 +151,17 @@ void node_changed(struct scheduler *s, const struct node_row *row)
     node_reclassify_runs(s, i);
 }
 
-/* Catch-up runs use at most half of a node's capacity, but at least one run. */
-static bool has_room(const struct node *node, bool catchup)
-{
-    uint32_t half = node->capacity > 1 ? node->capacity / 2 : 1;
-    return node->active < node->capacity && (!catchup || node->active_catchup < half);
-}
-
 /* With equal load, the node that has waited longest for a run is better, so that short runs go to all nodes in turn. */
 static bool is_better(const struct node *a, const struct node *b)
 {
     return a->active < b->active || (a->active == b->active && a->placed < b->placed);
 }
 
-bool node_takes(struct scheduler *s, struct job *job, int node, bool catchup, enum reason *ret_reason)
-{
-    (void)job;
-    const struct node *at = &s->nodes[node];
-    *ret_reason = at->health != NODE_PLACEABLE ? REASON_NO_NODE : has_room(at, catchup) ? REASON_NONE : REASON_CAPACITY;
-    return *ret_reason == REASON_NONE;
-}
-
 /* A node that is silent for a moment still counts: its run waits for it, or is lost with it. A node that the leader
  * has given up does not count, nor does one without any capacity, because it is shutting down. */
-uint32_t nodes_of_all(const struct scheduler *s, const struct job *job)
+uint32_t nodes_of_all(struct scheduler *s, struct job *job)
 {
+    (void)job_follow_teams(s, job); /* the demand is current either way */
     uint32_t nodes = demand_nodes(s, job->demand);
     for (uint32_t i = 0; i < s->node_count; i++)
         if (s->nodes[i].health == NODE_LOST || s->nodes[i].capacity == 0)
@@ -183,58 +169,80 @@ uint32_t nodes_of_all(const struct scheduler *s, const struct job *job)
     return nodes;
 }
 
-static int choose(const struct scheduler *s, uint32_t nodes, bool catchup, enum reason *ret_reason)
+struct asking {
+    struct demand *demand;
+    const struct job_share *job; /* NULL: it has no place */
+    bool is_catchup;
+    uint32_t nodes; /* bits of those to choose from, if they fit */
+};
+
+static uint32_t placeable_nodes(const struct scheduler *s)
 {
+    uint32_t nodes = 0;
+    for (uint32_t i = 0; i < s->node_count; i++)
+        nodes |= (uint32_t)(s->nodes[i].health == NODE_PLACEABLE && !s->nodes[i].is_held) << i;
+    return nodes;
+}
+
+static int choose(const struct scheduler *s, const struct asking *asking, enum reason *ret_reason)
+{
+    const uint32_t nodes = asking->nodes & demand_nodes(s, asking->demand);
     int best = -1;
-    *ret_reason = REASON_NO_NODE;
-    for (uint32_t i = 0; i < s->node_count; i++) {
-        const struct node *node = &s->nodes[i];
-        if (node->health != NODE_PLACEABLE || node->is_held || (nodes & 1U << i) == 0)
-            continue;
-        if (!has_room(node, catchup))
-            *ret_reason = REASON_CAPACITY;
-        else if (best < 0 || is_better(node, &s->nodes[best]))
-            best = (int)i;
+    if (nodes == 0) {
+        *ret_reason = (asking->nodes & asking->demand->nodes_without_team) != 0 ? REASON_TEAM_NODES : REASON_NO_NODE;
+        return -1;
     }
-    if (best >= 0)
-        *ret_reason = REASON_NONE;
+    if (team_is_full(asking->demand)) {
+        *ret_reason = REASON_TEAM_LIMIT;
+        return -1;
+    }
+    for (int i = 0; i < (int)s->node_count; i++)
+        if ((nodes & 1U << i) != 0 && node_has_room(s, i, asking->demand, asking->job, asking->is_catchup) &&
+            (best < 0 || is_better(&s->nodes[i], &s->nodes[best])))
+            best = i;
+    *ret_reason = best >= 0 ? REASON_NONE : REASON_CAPACITY;
     return best;
+}
+
+/* For a run that does not exist yet. */
+static int choose_for_job(struct scheduler *s, struct job *job, uint32_t nodes, bool catchup, enum reason *ret_reason)
+{
+    (void)job_follow_teams(s, job); /* the demand is current either way */
+    const struct asking asking = {job->demand, job_share_find(s, job->serial), catchup, nodes};
+    const int node = choose(s, &asking, ret_reason);
+    return s->runs_lack_teams ? -1 : node;
 }
 
 int node_choose(struct scheduler *s, struct job *job, bool catchup, enum reason *ret_reason)
 {
-    return choose(s, demand_nodes(s, job->demand), catchup, ret_reason);
+    return choose_for_job(s, job, placeable_nodes(s), catchup, ret_reason);
+}
+
+bool node_takes(struct scheduler *s, struct job *job, int node, bool catchup, enum reason *ret_reason)
+{
+    return choose_for_job(s, job, (uint32_t)(s->nodes[node].health == NODE_PLACEABLE) << node, catchup, ret_reason) >=
+           0;
 }
 
 /* A restarted node has the fewest runs, so it would get back every run that it lost. If it keeps crashing, it would
  * use up all their attempts. */
 int node_choose_for(const struct scheduler *s, const struct run *run, enum reason *ret_reason)
 {
-    uint32_t nodes = demand_nodes(s, run->demand);
-    bool was_lost = run->phase == PHASE_READY && run->node >= 0 && !run->pinned;
-    int other = was_lost ? choose(s, nodes & ~(1U << run->node), run->trigger == TRIGGER_CATCHUP, ret_reason) : -1;
-    return other >= 0 ? other : choose(s, nodes, run->trigger == TRIGGER_CATCHUP, ret_reason);
+    const struct asking any = {run->demand, run->share, run->trigger == TRIGGER_CATCHUP, placeable_nodes(s)};
+    struct asking others = any;
+    if (run->phase != PHASE_READY || run->node < 0 || run->pinned)
+        return choose(s, &any, ret_reason);
+    others.nodes &= ~(1U << run->node);
+    const int other = choose(s, &others, ret_reason);
+    return other >= 0 ? other : choose(s, &any, ret_reason);
 }
 
-static bool counts(const struct scheduler *s, const struct run *run)
+enum reason demand_waits_for(const struct scheduler *s, struct demand *demand, bool catchup)
 {
-    return run->node >= 0 && run_is_under_way(run) && s->nodes[run->node].session == run->session;
-}
-
-void node_occupy(struct scheduler *s, struct run *run)
-{
-    if (!counts(s, run))
-        return;
-    s->nodes[run->node].active++;
-    s->nodes[run->node].active_catchup += run->trigger == TRIGGER_CATCHUP;
-}
-
-void node_vacate(struct scheduler *s, struct run *run)
-{
-    if (!counts(s, run))
-        return;
-    s->nodes[run->node].active--;
-    s->nodes[run->node].active_catchup -= run->trigger == TRIGGER_CATCHUP;
+    enum reason reason;
+    (void)choose(s, &(struct asking){demand, NULL, catchup, placeable_nodes(s)},
+                 &reason); /* only the reason is needed */
+    return reason;
 }
 
 void nodes_encode(const struct scheduler *s, struct placement_node out[COMMAND_NODES_MAX])
@@ -245,9 +253,9 @@ void nodes_encode(const struct scheduler *s, struct placement_node out[COMMAND_N
     }
 }
 
-uint32_t scheduler_homes(const struct scheduler *s, uint64_t serial, struct placement_node out[COMMAND_NODES_MAX])
+uint32_t scheduler_homes(struct scheduler *s, uint64_t serial, struct placement_node out[COMMAND_NODES_MAX])
 {
-    const struct job *job = scheduler_job(s, serial);
+    struct job *job = scheduler_job(s, serial);
     uint32_t nodes = job != NULL ? nodes_of_all(s, job) : 0, count = 0;
     for (uint32_t i = 0; i < s->node_count; i++) {
         if ((nodes & 1U << i) == 0)

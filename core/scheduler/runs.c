@@ -53,6 +53,19 @@ bool run_is_under_way(const struct run *run)
     return run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING;
 }
 
+bool run_is_deferred(const struct run *run)
+{
+    return run->phase == PHASE_ASSIGNED && run->reason == REASON_CONNECTION;
+}
+
+struct run *job_oldest_run(const struct job *job)
+{
+    struct run *run = job->runs;
+    while (run != NULL && run->job_next != NULL)
+        run = run->job_next;
+    return run;
+}
+
 bool run_shares_turn(const struct run *run, int node)
 {
     return node < 0 || !run->pinned || run->node < 0 || run->node == node;
@@ -74,7 +87,8 @@ enum { START_EXPECTED_MS = 1500, START_LOOK_MS = 250 };
 bool job_awaits_start(const struct scheduler *s, const struct job *job)
 {
     for (const struct run *run = job != NULL ? job->runs : NULL; run != NULL; run = run->job_next)
-        if (run->phase == PHASE_ASSIGNED && !run->pinned && s->wall_ms - run->assigned_ms > START_EXPECTED_MS)
+        if (run->phase == PHASE_ASSIGNED && !run->pinned && !run_is_deferred(run) &&
+            s->wall_ms - run->assigned_ms > START_EXPECTED_MS)
             return true;
     return false;
 }
@@ -95,10 +109,7 @@ void runs_follow_start(struct scheduler *s, struct job *job)
     if (job == NULL || !job->start_is_awaited || job_awaits_start(s, job))
         return;
     job->start_is_awaited = false;
-    struct run *run = job->runs;
-    while (run != NULL && run->job_next != NULL)
-        run = run->job_next;
-    for (; run != NULL; run = run->job_previous) /* the oldest first, so that they wait for a node in this order */
+    for (struct run *run = job_oldest_run(job); run != NULL; run = run->job_previous) /* they wait in this order */
         if (run->phase == PHASE_READY && run->retry.position != 0)
             run_classify(s, run);
 }
@@ -234,7 +245,11 @@ static bool assign(struct scheduler *s, struct assigning *assigning, struct run 
         return false;
     assigning->items[assigning->count++] =
         (struct assignment){.execution = run->execution, .attempt = run->attempt, .node = (uint8_t)node};
-    flight_place(s, assigning->flight, node, run->trigger == TRIGGER_CATCHUP);
+    flight_place(
+        s, assigning->flight,
+        &(struct place_request){
+            .demand = run->demand, .serial = run->serial, .node = node, .is_catchup = run->trigger == TRIGGER_CATCHUP});
+    turn_served(s, run);
     run_unlist(s, run);
     heap_remove(&s->retries, &run->retry);
     run->in_flight = true;
@@ -243,53 +258,59 @@ static bool assign(struct scheduler *s, struct assigning *assigning, struct run 
     return true;
 }
 
-/* The run that has waited longest is first. If it finds no node, runs with other demands may go ahead. */
-static bool assign_waiting(struct scheduler *s, struct assigning *assigning, bool catchup)
+/* False: it has left its queue. */
+static bool is_ready(struct scheduler *s, struct run *run)
+{
+    if (run->phase == PHASE_WAITING && run_is_blocked(run))
+        run_classify(s, run); /* its job has another active run again */
+    else if (run->phase == PHASE_READY && waits_for_start(s, run))
+        run_unlist(s, run);
+    return run->is_in_turn;
+}
+
+/* Gives places in turn, to the teams that were served before the ticket `until`. If a run finds no node, those of
+ * other jobs may go ahead. */
+static bool assign_waiting(struct scheduler *s, struct assigning *assigning, bool catchup, int64_t until)
 {
     struct run_queue *queue, *passed = NULL;
     enum reason reason;
     bool room = true;
-    while (room && (queue = queue_first(s, catchup)) != NULL) {
+    while (room && (queue = turns_first(s, catchup)) != NULL && queue->demand->team->served < until) {
         struct run *run = queue->runs.head;
-        if (waits_for_start(s, run)) {
-            run_unlist(s, run);
+        if (!is_ready(s, run))
             continue;
-        }
         int node = node_choose_for(s, run, &reason);
-        if (node >= 0) {
+        if (node >= 0)
             room = assign(s, assigning, run, node);
-            continue;
-        }
-        heap_remove(&s->waiting[catchup], &queue->turn); /* they wait until a report or a node brings free capacity */
-        queue->passed = passed;
-        passed = queue;
+        else /* they wait until a report or a node brings free capacity */
+            turns_pass(s, queue, demand_waits_for(s, run->demand, catchup) != REASON_NONE, &passed);
     }
-    for (; passed != NULL; passed = passed->passed)
-        queue_settle(s, passed, catchup);
+    turns_restore(s, passed);
     return room;
 }
 
-/* Runs that need locks, oldest first. */
+/* Runs that need locks, oldest first. They come before the other runs of their team, but not before other teams. */
 static bool assign_gated(struct scheduler *s, struct assigning *assigning)
 {
     int node = -1;
     s->gate_passes++;
     for (struct run *run = gate_next(s, s->gated.head, &node), *next; run != NULL; run = gate_next(s, next, &node)) {
-        next = run->next;
-        if (!assign(s, assigning, run, node))
+        const uint64_t placements = s->placements;
+        if (!assign_waiting(s, assigning, false, run->demand->team->served))
+            return false;
+        next = s->placements == placements ? run->next : run; /* otherwise its node may be full */
+        if (next != run && !assign(s, assigning, run, node))
             return false;
     }
     return true;
 }
 
-/* Retries that are due by the stamp, which apply uses too. A retry without a node joins the ready runs, so that it
- * does not block the heap. */
-static bool assign_retries(struct scheduler *s, struct assigning *assigning, int64_t now_ms)
+/* Retries that are due by the stamp, which apply uses too, join the ready runs. */
+static void enqueue_retries(struct scheduler *s, int64_t now_ms)
 {
     struct heap_node *top;
     while ((top = heap_peek(&s->retries)) != NULL && top->key - s->now.stamp_ahead_ms <= now_ms) {
         struct run *run = (struct run *)((char *)top - offsetof(struct run, retry));
-        enum reason reason;
         if (run_is_reported(run)) {
             heap_remove(&s->retries, &run->retry);
             if (s->now.refuses_pings)
@@ -307,16 +328,9 @@ static bool assign_retries(struct scheduler *s, struct assigning *assigning, int
         }
         if (run->phase == PHASE_READY && waits_for_start(s, run))
             continue;
-        int node = gate_holds(s, run) ? -1 : node_choose_for(s, run, &reason);
-        if (node >= 0) {
-            if (!assign(s, assigning, run, node))
-                return false;
-            continue;
-        }
         heap_remove(&s->retries, &run->retry);
         run_enqueue(s, run);
     }
-    return true;
 }
 
 /* --- runs that wait for other runs of their job --- */
@@ -370,35 +384,27 @@ static bool cancel_replaced(struct scheduler *s, struct job *job, int node)
     return true;
 }
 
-/* With all other runs that need the locks. A newer one of this job may have come first, from a leader whose clock was
- * ahead. */
-static void join_gate(struct scheduler *s, struct run *run, int at)
+/* A newer run of this job may wait for locks or a node already, from a leader whose clock was ahead. */
+static void enqueue_waiting(struct scheduler *s, struct run *run, int at)
 {
     for (struct run *other = run->job->runs; other != NULL; other = other->job_next)
         if (other->list != NULL && is_of(other, at))
             run_classify(s, other);
-    gate_push(s, run);
+    run_enqueue(s, run);
 }
 
-static bool release_waiting(struct scheduler *s, struct assigning *assigning, struct job *job, int at)
+static void release_waiting(struct scheduler *s, struct job *job, int at)
 {
-    enum reason reason;
     struct run *run = oldest_waiting(job, at);
-    if (run == NULL)
-        return true;
-    if (run->list != NULL) /* it waits for locks */
-        return true;
-    bool is_held = run_is_paused(s, run) || is_delayed(s, run), needs_locks = job_needs_locks(job);
-    int node = is_held || needs_locks ? -1 : node_choose_for(s, run, &reason);
-    if (node >= 0)
-        return assign(s, assigning, run, node);
+    if (run == NULL || run->list != NULL) /* it waits for locks or a node */
+        return;
+    if (!run_is_paused(s, run) && !is_delayed(s, run)) {
+        enqueue_waiting(s, run, at);
+        return;
+    }
     if (run->expiry.position == 0)
         expiry_watch(s, run);
-    if (needs_locks && !is_held)
-        join_gate(s, run, at);
-    else
-        scheduler_attend(s, job); /* the next change checks the job again */
-    return true;
+    scheduler_attend(s, job); /* the next change checks the job again */
 }
 
 /* Whether a run is active for which others must wait. */
@@ -425,18 +431,17 @@ static bool has_replacement(const struct job *job, int node)
     return false;
 }
 
-static bool attend(struct scheduler *s, struct assigning *assigning, struct job *job, int node)
+/* False: no more commands can be started. */
+static bool attend(struct scheduler *s, struct job *job, int node)
 {
-    if (!is_busy(job, node))
-        return release_waiting(s, assigning, job, node);
-    if (job->concurrency != CONCURRENCY_REPLACE || !has_replacement(job, node))
-        return true;
-    flush_assignments(s, assigning); /* only one command can be built at a time */
-    return cancel_replaced(s, job, node);
+    if (is_busy(job, node))
+        return job->concurrency != CONCURRENCY_REPLACE || !has_replacement(job, node) || cancel_replaced(s, job, node);
+    release_waiting(s, job, node);
+    return true;
 }
 
 /* Runs that are pinned to a node only wait for those on that node. */
-static void attend_each_node(struct scheduler *s, struct assigning *assigning, struct job *job)
+static void attend_each_node(struct scheduler *s, struct job *job)
 {
     uint32_t nodes = 0; /* nodes with waiting runs */
     bool done = true, elsewhere = false;
@@ -448,16 +453,15 @@ static void attend_each_node(struct scheduler *s, struct assigning *assigning, s
             elsewhere |= waits;
     }
     if (elsewhere)
-        done = attend(s, assigning, job, -1);
+        done = attend(s, job, -1);
     for (int i = 0; i < (int)s->node_count && done; i++)
         if ((nodes & 1U << i) != 0)
-            done = attend(s, assigning, job, i);
+            done = attend(s, job, i);
     if (!done)
         scheduler_attend(s, job);
 }
 
-/* First the jobs that need locks: assign_gated compares their runs with the others. */
-static void attend_jobs(struct scheduler *s, struct assigning *assigning, bool need_locks)
+static void attend_jobs(struct scheduler *s)
 {
     struct job *job = s->attention;
     s->attention = NULL;
@@ -465,10 +469,8 @@ static void attend_jobs(struct scheduler *s, struct assigning *assigning, bool n
         next = job->attention_next;
         job->in_attention = false;
         job->attention_next = NULL;
-        if (job_needs_locks(job) != need_locks)
-            scheduler_attend(s, job);
-        else if (job->waiting > 0 && !job->in_flight)
-            attend_each_node(s, assigning, job);
+        if (job->waiting > 0 && !job->in_flight)
+            attend_each_node(s, job);
     }
 }
 
@@ -478,13 +480,13 @@ void runs_propose(struct scheduler *s, int64_t now_ms)
     assigning.flight = NULL;
     assigning.count = 0;
     propose_closes(s);
-    bool room = assign_retries(s, &assigning, now_ms);
-    attend_jobs(s, &assigning, true);
-    room = room && assign_gated(s, &assigning);
-    room = room && assign_waiting(s, &assigning, false);
-    attend_jobs(s, &assigning, false);
-    if (room)
-        (void)assign_waiting(s, &assigning, true); /* nothing follows, so the result does not matter */
+    if (!runs_follow_teams(s))
+        return;
+    enqueue_retries(s, now_ms);
+    attend_jobs(s);
+    if (assign_gated(s, &assigning) && assign_waiting(s, &assigning, false, INT64_MAX))
+        (void)assign_waiting(s, &assigning, true, INT64_MAX); /* nothing follows, so the result does not matter */
     flush_assignments(s, &assigning);
+    team_waits_propose(s);
     expiries_propose(s, now_ms);
 }

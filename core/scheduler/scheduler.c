@@ -131,13 +131,6 @@ static void compile(struct scheduler *s, struct job *job, const struct job_spec 
         hold(s, job, &err);
 }
 
-/* Rows come from this node's own state. If one cannot be decoded or there is no memory, the index would lack a job
- * and lose its slots, so the process ends. */
-static void must_be(enum status status)
-{
-    assert(status == STATUS_OK);
-}
-
 static void set_mark(struct scheduler *s, struct job *job, const struct job_marks *marks)
 {
     bool moved = job->mark_ms != marks->mark_ms;
@@ -236,6 +229,8 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
     run->scheduled_ms = row->scheduled_ms;
     run->node = -1;
     run->job = scheduler_job(s, row->serial);
+    if (!s->is_loading)
+        (void)job_follow_teams(s, run->job); /* the demand is current either way */
     run->pinned = row->pinned;
     run->keeps_turn = row->trigger == TRIGGER_BACKFILL || run_keeps_turn(row);
     run->demand = demand_of_run(s, run->job, row->executor, run->pinned ? row->node : "");
@@ -245,6 +240,7 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
         free(run);
         return NULL;
     }
+    run->share = job_share_ref(s, run->serial);
     if (run->job != NULL) {
         run->job_next = run->job->runs;
         if (run->job_next != NULL)
@@ -306,6 +302,7 @@ static void close_run(struct scheduler *s, const struct id *execution)
     (void)map_remove(&s->runs, run->execution.bytes, sizeof run->execution.bytes);
     ruled_forget(s, run);
     demand_release(s, run->demand);
+    job_share_unref(s, run->share);
     free(run);
 }
 
@@ -345,6 +342,7 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
         break;
     case CHANGE_RESOURCE:
         must_be(resource_changed(s, change->row));
+        must_be(team_changed(s, change->row));
         break;
     case CHANGE_PAUSED_NAME:
         must_be(paused_name_changed(s, change->row));
@@ -441,14 +439,16 @@ static void drop_rows(struct scheduler *s)
     struct run *run;
     struct job *job;
     struct held *held;
-    heap_deinit(&s->due); /* before the nodes in it are freed, because it marks them as removed */
+    while ((run = map_next(&s->runs, &cursor)) != NULL)
+        run_unlist(s, run); /* frees the queues */
+    heap_deinit(&s->due);   /* before the nodes in it are freed, because it marks them as removed */
     heap_deinit(&s->retries);
     heap_deinit(&s->expiries);
     heap_deinit(&s->warnings);
     heap_deinit(&s->silences);
     ruled_clear(s);
     watched_clear(s);
-    while ((run = map_next(&s->runs, &cursor)) != NULL)
+    for (cursor = 0; (run = map_next(&s->runs, &cursor)) != NULL;)
         free(run);
     for (cursor = 0; (held = map_next(&s->held, &cursor)) != NULL;)
         free(held);
@@ -462,6 +462,7 @@ static void drop_rows(struct scheduler *s)
     map_deinit(&s->runs);
     map_deinit(&s->held);
     demands_deinit(s);
+    shares_deinit(s);
     events_clear(s);
     backfills_clear(s);
     resources_deinit(s);
@@ -484,6 +485,7 @@ static void init_rows(struct scheduler *s)
     map_init(&s->watched);
     s->holds = (struct holds){.next_ms = INT64_MAX};
     demands_init(s);
+    shares_init(s);
     map_init(&s->events);
     map_init(&s->backfills);
     resources_init(s);
@@ -521,6 +523,11 @@ static bool load_keyed(struct loading *loading, struct bytes key, struct bytes r
 static bool load_resource(void *arg, struct bytes key, struct bytes row)
 {
     return load_keyed(arg, key, row, resource_changed);
+}
+
+static bool load_team(void *arg, struct bytes key, struct bytes row)
+{
+    return load_keyed(arg, key, row, team_changed);
 }
 
 static bool load_event(void *arg, struct bytes key, struct bytes row)
@@ -567,12 +574,13 @@ enum status scheduler_load(struct scheduler *s, struct state_view *view, struct 
     static const struct {
         enum state_table table;
         state_walk walk;
-    } steps[] = {{STATE_NODES, load_node},   {STATE_RESOURCES, load_resource}, {STATE_SCHED, load_job},
-                 {STATE_MARKS, load_marks},  {STATE_TALLIES, load_tally},      {STATE_OPEN, load_run},
-                 {STATE_EVENTS, load_event}, {STATE_BACKFILLS, load_backfill}, {STATE_HEALTH, load_health},
-                 {STATE_ALERTS, load_alert}};
+    } steps[] = {{STATE_NODES, load_node},    {STATE_RESOURCES, load_resource}, {STATE_RESOURCES, load_team},
+                 {STATE_SCHED, load_job},     {STATE_MARKS, load_marks},        {STATE_TALLIES, load_tally},
+                 {STATE_OPEN, load_run},      {STATE_EVENTS, load_event},       {STATE_BACKFILLS, load_backfill},
+                 {STATE_HEALTH, load_health}, {STATE_ALERTS, load_alert}};
     struct loading loading = {.s = s, .err = err, .status = STATUS_OK};
     clear(s);
+    s->is_loading = true;
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         enum status status =
             state_walk_table(view, steps[i].table, (struct bytes){NULL, 0}, false, steps[i].walk, &loading, err);
@@ -581,6 +589,7 @@ enum status scheduler_load(struct scheduler *s, struct state_view *view, struct 
         if (loading.status != STATUS_OK)
             return error_wrap(err, "load the schedule of all jobs");
     }
+    s->is_loading = false;
     s->executions = state_count_executions(view);
     return load_times(s, view, err);
 }
@@ -614,8 +623,10 @@ void scheduler_free(struct scheduler *s)
     if (s == NULL)
         return;
     drop_rows(s);
-    for (uint32_t i = 0; i < FLIGHTS_MAX; i++)
+    for (uint32_t i = 0; i < FLIGHTS_MAX; i++) {
         free(s->flights[i].items);
+        free(s->flights[i].places);
+    }
     buffer_deinit(&s->arena);
     if (s->zones != NULL)
         zone_table_free(s->zones);
@@ -807,7 +818,7 @@ void scheduler_stats_get(const struct scheduler *s, struct scheduler_stats *ret)
     }
     ret->open_runs = s->runs.count;
     ret->backoff = s->retries.count;
-    ret->ready = demands_count_waiting(s) + s->gated.count + s->paused.count;
+    ret->ready = s->waiting_runs + s->gated.count + s->paused.count;
     for (uint32_t i = 0; i < s->node_count; i++)
         ret->running += s->nodes[i].active;
     for (uint32_t i = 0; i < FLIGHTS_MAX; i++)

@@ -131,13 +131,12 @@ uint32_t scheduler_watch_leases(struct scheduler *scheduler, int64_t now_ms, con
  * change. */
 must_use enum status scheduler_due(struct scheduler *scheduler, uint64_t serial, int64_t now_ms,
                                    struct decision *ret_decision, bool *ret);
-/* What a new run of this job would wait for: NONE, CAPACITY, or NO_NODE: no node has its executor and fits its
- * placement. */
+/* What a new run of this job would wait for: NONE, CAPACITY, TEAM_LIMIT, TEAM_NODES, or NO_NODE: no node has its
+ * executor and fits its placement. */
 enum reason scheduler_waits_for(struct scheduler *scheduler, uint64_t serial);
 /* Placement `all`: the nodes on which the job would run now. A follower may return nodes that the leader has given
  * up. */
-uint32_t scheduler_homes(const struct scheduler *scheduler, uint64_t serial,
-                         struct placement_node out[COMMAND_NODES_MAX]);
+uint32_t scheduler_homes(struct scheduler *scheduler, uint64_t serial, struct placement_node out[COMMAND_NODES_MAX]);
 struct id scheduler_new_id(struct scheduler *scheduler, int64_t now_ms);
 
 /* --- for readers --- */

@@ -20,21 +20,71 @@ struct run_list {
     uint32_t count;
 };
 
-struct run_queue {
-    struct run_list runs;
-    struct heap_node turn;    /* position among the non-empty queues; key: ticket of the first run */
-    struct run_queue *passed; /* within one scheduler_run: the next queue whose first run found no node */
+/* turns.c: a team, a demand or a queue, while it has runs that wait for a node. */
+struct turn {
+    struct heap_node node; /* in `waiting` of the level above */
+    struct heap waiting;   /* of the level below */
+    bool is_passed;        /* within one pass: it found no node */
 };
 
-/* What runs need from a node: an executor and a placement. Equal demands are stored once, while a job or run refers
- * to them. Each has its own queue of waiting runs, so that a missing node only blocks the runs that need it. */
+/* The runs of one job with one demand, oldest first. Never empty. */
+struct run_queue {
+    struct turn turn;
+    struct run_list runs;
+    int64_t ticket; /* when it began to wait, or got its last place */
+    struct demand *demand;
+    struct run_queue *next;   /* of its job */
+    struct run_queue *passed; /* within one pass: the next queue whose first run found no node */
+    bool is_catchup;
+};
+
+/* What the runs of a team use. Jobs in no team share the one with the name "". */
+struct team_share {
+    uint32_t references;
+    uint32_t running; /* towards max_running */
+    uint32_t places[COMMAND_NODES_MAX];
+    int64_t served;          /* ticket of its newest place */
+    const struct team *team; /* NULL: none, or deleted */
+    struct turn turns[2];    /* [1]: of catch-up */
+    char name[];
+};
+
+/* What the runs of a job use, while it has any. */
+struct job_share {
+    uint64_t serial;
+    uint32_t references;
+    uint32_t places[COMMAND_NODES_MAX];
+    struct run_queue *queues;
+};
+
+/* How an attempt, or its assignment in flight, is counted. It has references to both shares. */
+struct place {
+    struct team_share *team; /* NULL: it is not counted */
+    struct job_share *job;
+    int8_t node; /* -1: its session is over, so it counts only for the team's max_running */
+    bool is_catchup, is_internal, is_deferred;
+};
+
+struct demand_head {
+    uint32_t teams_version; /* by which the team was found */
+    uint16_t placement;
+    uint16_t is_internal; /* 1: of a notifier or the backups */
+};
+
+/* What runs need from a node: an executor, a placement, and what their team allows. Equal demands are stored once,
+ * while a job or run refers to them. Each has its own queues, so that a missing node only blocks the runs that need
+ * it. */
 struct demand {
     uint32_t references;
-    uint32_t nodes; /* bits of the nodes that fit, as of nodes_version */
+    uint32_t nodes,
+        nodes_without_team; /* bits of the nodes that fit, as of nodes_version; also if the team's tags do not */
     uint64_t nodes_version;
-    struct run_queue queues[2]; /* [1]: of catch-up */
+    struct demand_head head;
+    struct team_share *team;
+    struct turn turns[2]; /* [1]: of catch-up */
+    enum reason told[2];  /* team_waits.c has compared the waiting runs with this reason; NONE: it has not */
     size_t key_size;
-    /* `enum placement`, the required node ("": any), executor, required tags; each text with its NUL. */
+    /* `head`; the team, the required node ("": any), executor, required tags; each text with its NUL. */
     char key[];
 };
 
@@ -117,7 +167,8 @@ struct run {
     /* The executor of the job version with which the run was created, and the job's current placement, or the run's
      * own node. */
     struct demand *demand;
-    int64_t ticket;      /* order in which runs began to wait for a node */
+    struct job_share *share;
+    struct place place;
     int64_t assigned_ms; /* ASSIGNED: wall clock since when its node is to start it; 0: since another leader */
     int64_t created_ms, started_ms; /* as in open_run */
     uint64_t serial, session;
@@ -130,6 +181,7 @@ struct run {
     uint8_t reason;
     bool is_warned;  /* as in open_run */
     bool keeps_turn; /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
+    bool is_in_turn; /* `list` is that of a run_queue */
     bool is_ruled;   /* has a struct ruled_run */
 };
 
@@ -166,10 +218,13 @@ struct node {
     bool is_watched; /* heard_ms is valid */
     /* monotonic: time of this session's newest answered beat, or since when the leader waits for one */
     int64_t heard_ms;
-    int64_t lost_ms;                           /* wall clock since when it is NODE_LOST; 0: it is not */
-    int64_t lease_ms;                          /* 0: it does not end */
-    uint64_t placed;                           /* number of its newest run, to compare nodes; 0: it never got one */
-    uint32_t capacity, active, active_catchup; /* attempts of this session, including those in commands in flight */
+    int64_t lost_ms;  /* wall clock since when it is NODE_LOST; 0: it is not */
+    int64_t lease_ms; /* 0: it does not end */
+    uint64_t placed;  /* number of its newest run, to compare nodes; 0: it never got one */
+    uint32_t capacity;
+    /* Attempts of this session, including those in commands in flight: all; those that take a place; of these, the
+     * catch-up runs; those that wait for a connection. */
+    uint32_t active, places, active_catchup, deferred;
     uint32_t executor_count;
     char executors[NODE_EXECUTORS_MAX][EXECUTOR_TEXT_SIZE];
     uint32_t tag_count;
@@ -186,7 +241,8 @@ struct flight {
         struct id execution;
     } * items;
     int64_t now_ms; /* DECIDE: the wall clock for which its slots were due */
-    uint32_t placed[COMMAND_NODES_MAX], placed_catchup[COMMAND_NODES_MAX];
+    struct place *places;
+    uint32_t place_count, place_capacity;
 };
 enum { FLIGHTS_MAX = 256 };
 
@@ -235,8 +291,15 @@ struct scheduler {
     int64_t expiries_ms; /* wall clock of the last check */
     char node_id[NODE_TEXT_SIZE];
     struct map demands;     /* by key */
-    struct heap waiting[2]; /* queues with runs; [1]: of catch-up */
+    struct heap waiting[2]; /* teams with runs that wait for a node; [1]: of catch-up */
+    uint32_t waiting_runs;
     int64_t tickets;
+    /* teams.c */
+    struct teams teams;
+    struct map team_shares, job_shares;   /* by name, by serial */
+    uint32_t team_changes, teams_version; /* the latter is 0 while there is no team */
+    bool runs_lack_teams;                 /* some open runs may count for the wrong team, so none gets a node */
+    bool is_loading;
     uint64_t nodes_version; /* increases when other nodes may fit a demand */
     struct node nodes[COMMAND_NODES_MAX];
     uint32_t node_count;
@@ -297,6 +360,18 @@ struct scheduler {
 };
 
 enum { DECISION_SLOTS_MAX = 512, WALK_BUDGET = 10 * WALK_INSTANTS_PER_TURN };
+
+/* Rows come from this node's own state. If one cannot be decoded or there is no memory, the index would lack a job
+ * and lose its slots, so the process ends. */
+static inline void must_be(enum status status)
+{
+    assert(status == STATUS_OK);
+}
+static inline void *must_have(void *memory)
+{
+    assert(memory != NULL);
+    return memory;
+}
 
 /* scheduler.c */
 struct job *scheduler_job(const struct scheduler *s, uint64_t serial);
@@ -454,7 +529,7 @@ struct holding {
     struct watched *jobs[HOLDS_PER_ENTRY_MAX];
 };
 uint64_t hold_hash(const char *why);                                                   /* 0 for "" */
-void hold_watch(struct scheduler *s, const struct job *job);                           /* the job has changed */
+void hold_watch(struct scheduler *s, struct job *job);                                 /* the job has changed */
 bool hold_look(struct scheduler *s, struct watched *watched, struct holding *holding); /* true: it has added an item */
 void holds_propose(struct scheduler *s, const struct holding *holding);
 void holds_follow_nodes(struct scheduler *s, int64_t now_ms);
@@ -484,7 +559,9 @@ void backfill_release(struct scheduler *s, const struct id *id);
 void run_list_push(struct run_list *list, struct run *run);
 void run_list_insert(struct run_list *list, struct run *run); /* in the order of their ids */
 void run_list_remove(struct run *run);                        /* for a run that may be in a queue use run_unlist */
+struct run *job_oldest_run(const struct job *job);            /* the others follow by job_previous; NULL: none */
 bool run_is_under_way(const struct run *run);
+bool run_is_deferred(const struct run *run); /* its node has it, and it waits for a connection */
 bool run_is_reported(const struct run *run); /* it runs elsewhere, and no node gets it */
 /* A node got a run of the job and does not start it. The job may have ended that node, so no other one gets it now. */
 bool job_awaits_start(const struct scheduler *s, const struct job *job);
@@ -500,9 +577,7 @@ void runs_propose(struct scheduler *s, int64_t now_ms);
 /* demand.c */
 void demands_init(struct scheduler *s);
 void demands_deinit(struct scheduler *s); /* also frees what refers to demands: call it only with all jobs and runs */
-/* A new reference; NULL: no memory. */
-struct demand *demand_of_job(struct scheduler *s, const struct job_spec *spec);
-/* As demand_of_job; job NULL: deleted. */
+/* A new reference; NULL: no memory. job NULL: deleted. */
 struct demand *demand_of_run(struct scheduler *s, const struct job *job, const char *executor, const char *node);
 bool demand_is_for_all(const struct demand *demand);
 void demand_describe(const struct demand *demand, char *out,
@@ -512,15 +587,59 @@ must_use enum status run_pin(struct scheduler *s, struct run *run, const char *n
 void demand_release(struct scheduler *s, struct demand *demand); /* accepts NULL */
 /* Changes the demand of the job and of its waiting runs. */
 must_use enum status job_set_demand(struct scheduler *s, struct job *job, const struct job_spec *spec);
+struct membership {
+    const char *team; /* "": none */
+    uint32_t teams_version;
+};
+must_use enum status job_set_team(struct scheduler *s, struct job *job, struct membership membership); /* likewise */
 /* Bits of the nodes that fit, with or without free capacity. */
 uint32_t demand_nodes(const struct scheduler *s, struct demand *demand);
 void run_enqueue(struct scheduler *s, struct run *run); /* the run begins to wait for a node */
 void run_unlist(struct scheduler *s, struct run *run);  /* removes the run from its list or queue */
-/* The non-empty queue that waits longest; NULL: none. */
-struct run_queue *queue_first(const struct scheduler *s, bool catchup);
-/* Puts the queue among the non-empty ones or removes it. */
-void queue_settle(struct scheduler *s, struct run_queue *queue, bool catchup);
-uint32_t demands_count_waiting(const struct scheduler *s);
+
+/* teams.c */
+void shares_init(struct scheduler *s);
+void shares_deinit(struct scheduler *s); /* after demands_deinit */
+struct team_share *team_share_ref(struct scheduler *s, const char *name);
+void team_share_unref(struct scheduler *s, struct team_share *share);
+struct job_share *job_share_find(const struct scheduler *s, uint64_t serial); /* NULL: it uses nothing */
+struct job_share *job_share_ref(struct scheduler *s, uint64_t serial);
+void job_share_unref(struct scheduler *s, struct job_share *share);
+must_use enum status team_changed(struct scheduler *s, struct bytes change); /* takes any resource */
+struct membership job_find_team(const struct scheduler *s, uint64_t serial);
+/* Call it before the job's demand is used. True: it has looked the team up. Accepts NULL. */
+bool job_follow_teams(struct scheduler *s, struct job *job);
+bool runs_follow_teams(struct scheduler *s); /* false: it goes on in the next turn */
+
+/* team_waits.c */
+void team_wait_watch(const struct run *run); /* the run has joined its queue */
+void team_waits_propose(struct scheduler *s);
+
+/* turns.c */
+void turn_join(struct scheduler *s, struct run *run);
+void turn_leave(struct scheduler *s, struct run *run);
+void turn_served(struct scheduler *s, const struct run *run); /* its queue goes to the end */
+void team_served(struct scheduler *s, struct team_share *team);
+struct run_queue *turns_first(const struct scheduler *s, bool catchup); /* NULL: none */
+/* Hides the queue, or all of its demand, from turns_first, and adds it to the list `*passed`. Its runs must stay. */
+void turns_pass(struct scheduler *s, struct run_queue *queue, bool with_demand, struct run_queue **passed);
+void turns_restore(struct scheduler *s, struct run_queue *passed);
+
+/* places.c */
+struct place_request {
+    const struct demand *demand;
+    uint64_t serial;
+    int node;
+    bool is_catchup, is_deferred;
+};
+struct place place_take(struct scheduler *s, const struct place_request *request);
+void place_free(struct scheduler *s, struct place *place);
+void node_occupy(struct scheduler *s, struct run *run); /* counts the run's attempt, if it has one */
+void node_vacate(struct scheduler *s, struct run *run);
+/* `job` NULL: for a job that has no place there. */
+bool node_has_room(const struct scheduler *s, int node, const struct demand *demand, const struct job_share *job,
+                   bool catchup);
+bool team_is_full(const struct demand *demand); /* by max_running */
 
 /* placement.c */
 int node_find(const struct scheduler *s, const char *name);
@@ -532,9 +651,9 @@ int node_choose_for(const struct scheduler *s, const struct run *run, enum reaso
 /* The node has capacity for one more run. */
 bool node_takes(struct scheduler *s, struct job *job, int node, bool catchup, enum reason *ret_reason);
 /* Placement `all`: bits of the nodes that have their own run. */
-uint32_t nodes_of_all(const struct scheduler *s, const struct job *job);
-void node_occupy(struct scheduler *s, struct run *run); /* counts the run as an attempt of the node's session */
-void node_vacate(struct scheduler *s, struct run *run);
+uint32_t nodes_of_all(struct scheduler *s, struct job *job);
+/* Why a job with this demand that has no place yet would get none; NONE: it would get one. */
+enum reason demand_waits_for(const struct scheduler *s, struct demand *demand, bool catchup);
 void nodes_encode(const struct scheduler *s, struct placement_node out[COMMAND_NODES_MAX]);
 
 void node_reclassify_runs(struct scheduler *s, int node);
@@ -566,9 +685,10 @@ void slots_propose(struct scheduler *s, int64_t now_ms);
 enum status slots_due_now(struct scheduler *s, struct job *job, int64_t now_ms, struct decision *ret, bool *ret_any);
 
 /* flight.c: commands in flight */
+bool flight_can_begin(const struct scheduler *s);
 struct flight *flight_begin(struct scheduler *s, enum command_type type); /* NULL: too many commands */
 bool flight_add(struct flight *flight, union flight_item item);
-void flight_place(struct scheduler *s, struct flight *flight, int node, bool catchup);
+void flight_place(struct scheduler *s, struct flight *flight, const struct place_request *request);
 void flight_place_slot(struct scheduler *s, struct flight *flight, struct job *job, int node, bool catchup);
 void flight_end(struct scheduler *s, struct flight *flight);     /* `arena` has the encoded command */
 void flight_release(struct scheduler *s, struct flight *flight); /* releases its jobs, runs and capacity */

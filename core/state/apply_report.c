@@ -186,8 +186,16 @@ static enum status start_attempt(struct apply *a, struct open_run *run, const st
     return save_open(a, run);
 }
 
+static enum status note_wait(struct apply *a, struct open_run *run, enum reason reason)
+{
+    run->reason = reason;
+    return save_open(a, run);
+}
+
 static bool report_fits(const struct open_run *run, const struct run_report *report)
 {
+    if (report->kind == REPORT_WAITS && report->session == 0)
+        return run->attempt == report->attempt && run->phase != PHASE_ASSIGNED && run->phase != PHASE_RUNNING;
     return attempt_fits(run, report->attempt, report->session) &&
            (report->kind == REPORT_FINISHED || run->phase == PHASE_ASSIGNED);
 }
@@ -205,6 +213,8 @@ static enum status report_one(struct apply *a, const struct run_report *report)
         return status;
     if (report->kind == REPORT_STARTED)
         return start_attempt(a, &run, report);
+    if (report->kind == REPORT_WAITS)
+        return note_wait(a, &run, report->reason);
     status = need_marks(a, run.serial, &marks);
     if (status)
         return status;
@@ -220,6 +230,8 @@ enum status apply_report(struct apply *a)
         take_report(&a->body, &report);
         if (a->body.failed)
             break;
+        if (report.kind == REPORT_WAITS && !a->is_level_3)
+            return apply_malformed(a);
         enum status status = report_one(a, &report);
         if (status)
             return status;

@@ -273,7 +273,10 @@ void assign_encode(const struct placement_node *nodes, uint32_t node_count, cons
 enum report_kind {
     REPORT_STARTED = 1,
     REPORT_FINISHED = 2,
-    REPORT_RELEASED = 3 /* the node never started it: another node gets it */
+    REPORT_RELEASED = 3, /* the node never started it: another node gets it */
+    /* Level 3: sets only the reason of a run that has not started. From a node: CONNECTION. With session 0 it is from
+     * the leader, about a run without a node that has had `attempt` attempts. */
+    REPORT_WAITS = 4
 };
 struct run_report {
     struct id execution;

@@ -261,7 +261,7 @@ void take_report(struct reader *r, struct run_report *ret)
     *ret = (struct run_report){.execution = take_known_id(r)};
     ret->attempt = take_u32(r);
     ret->session = take_u64(r);
-    ret->kind = (enum report_kind)take_enum(r, REPORT_RELEASED + 1);
+    ret->kind = (enum report_kind)take_enum(r, REPORT_WAITS + 1);
     ret->started_ms = take_i64(r);
     ret->duration_ms = take_i64(r);
     ret->outcome = (enum run_status)take_enum(r, RUN_STATUS_COUNT);

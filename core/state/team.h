@@ -21,6 +21,12 @@ struct team {
 /* Reads a stored document. False: it is damaged. */
 must_use bool team_read(const cJSON *document, struct team *ret);
 
+/* While there are teams, each leaves so many of a node's places to the others. */
+static inline uint32_t places_kept_from_team(uint32_t places)
+{
+    return places >= 4 ? places / 4 : places >= 2;
+}
+
 /* All zero: no team. Pointers to its teams are valid until the next change. */
 struct teams {
     struct team *items; /* the narrowest scope first, then by name */

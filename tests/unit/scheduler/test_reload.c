@@ -82,7 +82,7 @@ static void compare_demands(const struct scheduler *a, const struct scheduler *b
         assert_non_null(other);
         assert_int_equal(demand->references, other->references);
         for (int i = 0; i < 2; i++)
-            assert_int_equal(length(&demand->queues[i].runs), length(&other->queues[i].runs));
+            assert_int_equal(demand->turns[i].waiting.count, other->turns[i].waiting.count);
     }
     assert_true(a->waiting[0].count == b->waiting[0].count && a->waiting[1].count == b->waiting[1].count);
 }
