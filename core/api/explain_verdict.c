@@ -118,6 +118,20 @@ static void say_end(struct verdict *verdict, const struct found_run *run, const 
         verdict_say(verdict, "It started late, because nobody could run it in time.");
 }
 
+static enum status say_team(const struct explain_context *e, enum reason reason, struct verdict *verdict)
+{
+    struct teams teams = {.count = 0};
+    enum status status = teams_load(&teams, e->timetable.view, e->err);
+    const struct team *team =
+        status == STATUS_OK ? teams_of_job(&teams, e->timetable.view, e->timetable.job.serial) : NULL;
+    if (team != NULL && reason == REASON_TEAM_LIMIT && team->max_running > 0)
+        verdict_say(verdict, "The team \"%s\" has max_running %u.", team->name, team->max_running);
+    for (uint32_t i = 0; team != NULL && reason == REASON_TEAM_NODES && i < team->node_tag_count; i++)
+        verdict_say(verdict, "The team \"%s\" needs the node tag %s.", team->name, team->node_tags[i]);
+    teams_deinit(&teams);
+    return status;
+}
+
 enum status explain_run(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
 {
     struct buffer text;
@@ -151,6 +165,8 @@ enum status explain_run(struct explain_context *e, const struct found_run *run, 
     }
     if (reason == REASON_RESTORED)
         status = say_restore_of_run(e, execution, verdict);
+    if (reason_is_team(reason))
+        status = say_team(e, reason, verdict);
     cJSON_Delete(execution);
     return status;
 }

@@ -142,13 +142,12 @@ enum {
     PLUGIN_JOBS_MAX = 3,         /* quarantined jobs of one version of a plugin; then that version is, too */
     PING_OUTPUT_MAX = 10 * 1024, /* kept of the beginning, and of the end, of what comes with the pings of a run */
     CAPTURED_OUTPUT_MAX = 64 << 20,
-    RUN_QUEUE_MAX = 65536, /* commands waiting for one dispatcher */
-    RUN_DEFERRED_MAX =
-        32768,              /* attempts of one node that wait for a connection without a place; further ones take one */
-    INTERNAL_RUNS_MAX = 16, /* runs at once of one notifier, or of the backups, on one node; they take no place */
-    PLACES_SHARED_MIN = 8,  /* with fewer places, one job may take them all */
-    TEAM_LOOKUPS_PER_TURN = 512,    /* jobs whose team the scheduler finds in one turn of the loop */
-    RUN_ATTEMPTS_MAX = 65536,       /* attempts that one node holds; it hands further ones back */
+    RUN_QUEUE_MAX = 65536,       /* commands waiting for one dispatcher */
+    RUN_DEFERRED_MAX = 32768,    /* attempts of one node that wait for a connection and take no place */
+    INTERNAL_RUNS_MAX = 16,      /* runs at once of one notifier, or of the backups, on one node; they take no place */
+    PLACES_SHARED_MIN = 8,       /* with fewer places, one job may take them all */
+    TEAM_LOOKUPS_PER_TURN = 512, /* jobs whose team the scheduler finds in one turn of the loop */
+    RUN_ATTEMPTS_MAX = 65536,    /* attempts that one node holds; it hands further ones back */
     CAPTURED_TOTAL_MAX = 256 << 20, /* output of all attempts in memory; beyond it each keeps only a short end */
     JOB_CACHE_BYTES_MAX = 8 << 20,  /* jobs whose options a node keeps parsed, by the size of their documents */
 

@@ -310,7 +310,7 @@ const struct config_key config_keys[] = {
      AT(executors.max_concurrent),
      .minimum = 1,
      .maximum = 100000,
-     .help = "Runs at the same time on this node. Further ones wait in order."},
+     .help = "Runs at the same time on this node. Further ones wait, and take turns by team and job."},
     {.path = "executors.lease_timeout",
      .type = &config_type_duration,
      AT(executors.lease_timeout_ms),

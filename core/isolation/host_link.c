@@ -262,6 +262,19 @@ int32_t host_link_complete(void *arg, uint64_t token, const struct chronos_resul
     return is_open ? CHRONOS_OK : CHRONOS_MISUSE;
 }
 
+void host_link_defer(void *arg, uint64_t token, bool waits)
+{
+    struct host_link *link = arg;
+    uint8_t frame[WIRE_HEAD_SIZE + sizeof token + 1];
+    struct iovec part = {frame, sizeof frame};
+    wire_head(frame, WIRE_DEFER, sizeof frame - WIRE_HEAD_SIZE);
+    store_le64(frame + WIRE_HEAD_SIZE, token);
+    frame[sizeof frame - 1] = waits;
+    wake_lock(&link->wake);
+    send_parts(link, &part, 1, NULL);
+    wake_unlock(&link->wake);
+}
+
 /* Call it with the lock held, which it may release for some time. NULL: the run has ended. */
 static struct run *wait_for_room(struct host_link *link, uint64_t token)
 {

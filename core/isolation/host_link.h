@@ -43,6 +43,7 @@ uint32_t host_link_run_count(struct host_link *link);
 /* For struct plugin_sink; `arg` is the link. */
 int32_t host_link_complete(void *arg, uint64_t token, const struct chronos_result *result);
 int32_t host_link_output(void *arg, uint64_t token, int32_t stream, const void *data, uint64_t size);
+void host_link_defer(void *arg, uint64_t token, bool waits);
 void host_link_name_job(void *arg, uint64_t token, char *out, size_t out_size);
 
 #endif

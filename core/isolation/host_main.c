@@ -177,6 +177,7 @@ static void create(const struct reader *body)
 {
     static const struct plugin_sink sink = {.complete = host_link_complete,
                                             .output = host_link_output,
+                                            .defer = host_link_defer,
                                             .failed = on_failed,
                                             .arg = &host.link,
                                             .name_job = host_link_name_job};

@@ -300,6 +300,18 @@ static bool take_output(struct remote *remote, struct reader *body)
     return true;
 }
 
+static bool take_defer(struct remote *remote, struct reader *body)
+{
+    const struct chronos_defer *table = remote->host->ops->get_extension(remote->host, CHRONOS_DEFER);
+    const uint64_t token = take_u64(body);
+    const bool waits = take_u8(body) != 0;
+    if (!reader_done(body))
+        return false;
+    if (table != NULL)
+        (waits ? table->defer : table->begin)(remote->host, token);
+    return true;
+}
+
 /* Masks the secrets of the plugin's runs. */
 static void write_log(const struct remote *remote, enum log_level level, struct log_field *fields)
 {
@@ -352,6 +364,8 @@ static bool take_frame(void *arg, struct wire_frame *frame)
         return take_complete(remote, &frame->body);
     case WIRE_OUTPUT:
         return take_output(remote, &frame->body);
+    case WIRE_DEFER:
+        return take_defer(remote, &frame->body);
     case WIRE_LOG:
         return take_log(remote, &frame->body);
     case WIRE_FAILED:

@@ -214,7 +214,7 @@ bool wire_take_params(struct reader *body, struct plugin_params *ret)
 }
 
 /* A new member of the struct needs a place in the message, and a new WIRE_VERSION. */
-static_assert(sizeof(struct chronos_run) == offsetof(struct chronos_run, fencing_number) + sizeof(uint64_t),
+static_assert(sizeof(struct chronos_run) == offsetof(struct chronos_run, places) + sizeof(uint64_t),
               "wire_put_run and wire_take_run do not know the last members of chronos_run");
 
 void wire_put_run(struct buffer *out, const struct chronos_run *run)
@@ -227,6 +227,8 @@ void wire_put_run(struct buffer *out, const struct chronos_run *run)
     put_u64(out, run->job_version);
     put_u64(out, run->output_limit);
     put_u64(out, run->fencing_number);
+    put_u64(out, run->places);
+    wire_put_text(out, run->team);
     const char *const texts[] = {run->job_id,  run->job_name,    run->execution_id,   run->node_id,
                                  run->trigger, run->traceparent, run->idempotency_key};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
@@ -249,6 +251,8 @@ static void take_head(struct reader *body, struct chronos_run *run)
     run->job_version = take_u64(body);
     run->output_limit = take_u64(body);
     run->fencing_number = take_u64(body);
+    run->places = take_u64(body);
+    run->team = wire_take_text(body);
     const char **const texts[] = {&run->job_id,  &run->job_name,    &run->execution_id,   &run->node_id,
                                   &run->trigger, &run->traceparent, &run->idempotency_key};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)

@@ -16,7 +16,7 @@
 
 /* Raise it with each change of the messages, or of enum status: after an upgrade, an old node can meet a new program.
  */
-enum { WIRE_VERSION = 2, WIRE_HEAD_SIZE = 5, WIRE_MISSING = 0xffffffff };
+enum { WIRE_VERSION = 3, WIRE_HEAD_SIZE = 5, WIRE_MISSING = 0xffffffff };
 
 enum wire_kind {
     /* To the process. */
@@ -39,6 +39,7 @@ enum wire_kind {
     WIRE_OUTPUT,        /* u64 token, u32 stream, and the bytes up to the end */
     WIRE_LOG,           /* a line for the log */
     WIRE_FAILED,        /* wire_return: the plugin has called fail() */
+    WIRE_DEFER,         /* u64 token, bool: it waits, or has begun */
     WIRE_EVENTS_END,
 };
 const char *wire_function(enum wire_kind kind); /* "start"; NULL: the request calls no function of the plugin */

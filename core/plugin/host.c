@@ -386,12 +386,29 @@ static int32_t host_check_file(const struct chronos_host *host, const char *path
 static const struct chronos_secrets secrets_table = {
     .struct_size = sizeof secrets_table, .mask = host_mask, .check_file = host_check_file};
 
+static void host_defer(const struct chronos_host *host, uint64_t run_token)
+{
+    const struct plugin_host_data *data = host->data;
+    data->sink.defer(data->sink.arg, run_token, true);
+}
+
+static void host_begin(const struct chronos_host *host, uint64_t run_token)
+{
+    const struct plugin_host_data *data = host->data;
+    data->sink.defer(data->sink.arg, run_token, false);
+}
+
+static const struct chronos_defer defer_table = {
+    .struct_size = sizeof defer_table, .defer = host_defer, .begin = host_begin};
+
 /* NULL for every unknown id. */
 static const void *host_get_extension(const struct chronos_host *host, const char *id)
 {
     struct plugin_host_data *data = host->data;
     if (!id)
         return NULL;
+    if (strcmp(id, CHRONOS_DEFER) == 0)
+        return data->sink.defer ? &defer_table : NULL;
     if (strcmp(id, CHRONOS_REATTACH) == 0)
         return data->sink.keep ? &reattach_table : NULL;
     if (strcmp(id, CHRONOS_SECRETS) == 0)

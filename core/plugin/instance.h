@@ -23,6 +23,8 @@ struct plugin_sink {
     void *arg;
     /* Data that finds a run after a restart (CHRONOS_REATTACH). NULL: the plugin does not get that extension. */
     int32_t (*keep)(void *arg, uint64_t run_token, uint32_t version, const struct chronos_bytes *data);
+    /* CHRONOS_DEFER: `waits` false is its begin(). NULL: the plugin does not get that extension. */
+    void (*defer)(void *arg, uint64_t run_token, bool waits);
     /* For isolated plugins: the process has ended, and works (again). Calls come in turn, from one thread. */
     void (*ended)(void *arg, const struct plugin_end *end);
     void (*resumed)(void *arg);

@@ -143,6 +143,8 @@ static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
     struct run_environment env;
     run_environment_fill(&env, attempt, &params, &message, dispatcher->config.node_id, dispatcher->config.output_limit,
                          dispatcher->config.trace_sample_rate);
+    env.run.team = attempt->has_teams ? attempt->team : NULL;
+    env.run.places = attempt->places;
     struct chronos_error from = {.struct_size = sizeof from};
     attempts_call_begins(attempts, attempt);
     int32_t code = start_noted(dispatcher, attempt, &env.run, &from);
@@ -325,6 +327,14 @@ static void sink_clean(void *arg, char *text, size_t capacity)
     attempts_clean(dispatcher->config.attempts, dispatcher, text, capacity);
 }
 
+static void sink_defer(void *arg, uint64_t token, bool waits)
+{
+    struct dispatcher *dispatcher = arg;
+    if (attempts_defer(dispatcher->config.attempts, dispatcher, token, waits) == CHRONOS_MISUSE)
+        LOG_WARN("plugin misbehaviour", LOG_STRING("executor", dispatcher->config.component->id),
+                 LOG_STRING("reason", "defer() was called outside of start()"));
+}
+
 static int32_t sink_keep(void *arg, uint64_t token, uint32_t version, const struct chronos_bytes *data)
 {
     return reattach_keep(arg, token, version, (struct bytes){data->data, (size_t)data->size});
@@ -402,6 +412,7 @@ enum status dispatcher_new(const struct dispatcher_config *config, struct dispat
                                      .failed = sink_failed,
                                      .arg = dispatcher,
                                      .keep = config->component->isolated == NULL ? sink_keep : NULL,
+                                     .defer = sink_defer,
                                      .ended = sink_ended,
                                      .resumed = sink_resumed,
                                      .mask = sink_mask,

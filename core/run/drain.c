@@ -182,6 +182,7 @@ void runner_drain(struct runner *runner, int64_t timeout_ms, void (*withdrawn)(v
     if (!runner->has_lease)
         starts_walk(runner); /* gives back the runs that waited for a lease */
     instances_release_queues(runner, REASON_SHUTDOWN);
+    deferred_cancel_all(runner);
     for (uint32_t i = 0; i < runner->instance_count; i++)
         dispatcher_drain(runner->instances[i].dispatcher, timeout_ms);
     instances_watch(runner);

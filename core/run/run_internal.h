@@ -168,6 +168,14 @@ int64_t grace_of(const struct runner *runner, enum reason reason);
  * report has no effect. */
 void attempt_disown(struct runner *runner, struct attempt *attempt);
 
+/* deferred.c */
+void attempt_set_places(const struct runner *runner, struct attempt *attempt); /* before a dispatcher gets it */
+void deferred_follow(struct runner *runner, struct attempt *attempt, const struct attempt_times *times);
+/* Of a completed attempt: it has done nothing, and was cancelled because the node stops. */
+bool deferred_is_given_back(const struct attempt *attempt, const struct attempt_times *times);
+uint32_t deferred_count(const struct runner *runner);
+void deferred_cancel_all(struct runner *runner);
+
 /* deadlines.c */
 void deadline_set(struct runner *runner, struct attempt *attempt, int64_t at_ms, bool last);
 void deadline_clear(struct runner *runner, struct attempt *attempt);

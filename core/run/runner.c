@@ -29,7 +29,10 @@ static void take_news(struct runner *runner, struct attempt *attempt)
         attempt_release(runner, attempt, REASON_EXECUTOR_FAILED);
     else if (has_returned)
         attempt_started(runner, attempt);
-    if (times.completed && attempt->phase <= ATTEMPT_RUNNING)
+    deferred_follow(runner, attempt, &times);
+    if (times.completed && deferred_is_given_back(attempt, &times))
+        attempt_release(runner, attempt, REASON_SHUTDOWN);
+    else if (times.completed && attempt->phase <= ATTEMPT_RUNNING)
         attempt_completed(runner, attempt);
     attempts_reap(&runner->attempts, attempt);
 }
@@ -311,6 +314,7 @@ void runner_stats_get(const struct runner *runner, struct runner_stats *ret)
         stats.queued += dispatcher_look(runner->instances[i].dispatcher).queued;
         stats.wedged_instances += runner->instances[i].wedged;
     }
+    stats.queued += deferred_count(runner);
     stats.active = runner->active - stats.queued;
     *ret = stats;
 }

@@ -53,6 +53,7 @@ static void start(struct runner *runner, struct attempt *attempt, uint64_t seria
         attempt_release(runner, attempt, REASON_EXECUTOR_FAILED);
         return;
     }
+    attempt_set_places(runner, attempt);
     attempt->in_dispatcher = true;
     if (!dispatcher_start(instance->dispatcher, attempt))
         attempt_release(runner, attempt, REASON_CAPACITY);
@@ -105,7 +106,7 @@ static void open_changed(struct runner *runner, const struct state_change *chang
     disown_others(runner, &run.execution, attempt);
     if (attempt != NULL && run.cancel != REASON_NONE)
         attempt_cancel(runner, attempt, run.cancel);
-    else if (ours && attempt == NULL && run.phase == PHASE_ASSIGNED &&
+    else if (ours && attempt == NULL && run.phase == PHASE_ASSIGNED && run.reason != REASON_CONNECTION &&
              (runner->has_lease || runner->stage != RUNNER_OPEN))
         begin(runner, &run); /* giving it back needs no lease */
 }

@@ -85,6 +85,7 @@ enum status runner_try(struct runner *runner, const struct trial *trial, struct 
         attempt_never_ran(runner, attempt, RUN_FAILED, REASON_NONE, err->message);
         return STATUS_OK;
     }
+    attempt_set_places(runner, attempt);
     attempt->in_dispatcher = true;
     if (!dispatcher_start(instance->dispatcher, attempt))
         attempt_release(runner, attempt, REASON_CAPACITY);

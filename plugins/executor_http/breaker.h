@@ -26,7 +26,8 @@ enum breaker_change { BREAKER_SAME, BREAKER_OPENED, BREAKER_CLOSED };
 
 void breaker_deinit(struct breaker *breaker); /* accepts a zeroed one */
 
-/* How long attempts to `origin` ("https://host:443") still fail at once; 0: a request may begin, or wait. */
+/* How long attempts to `origin` ("https://host:443", perhaps followed by a team) still fail at once; 0: a request may
+ * begin, or wait. */
 int64_t breaker_wait_ms(const struct breaker *breaker, const char *origin, int64_t now_ns);
 /* A probe has begun: no other request may begin before its end. */
 bool breaker_is_probing(const struct breaker *breaker, const char *origin);

@@ -106,7 +106,7 @@ static void complete_with(struct engine *e, struct transfer *t, int32_t outcome,
 static void log_host(const struct engine *e, int32_t level, const char *origin, const char *what)
 {
     const struct chronos_host *host = e->settings.host;
-    char text[ORIGIN_SIZE + 200];
+    char text[BREAKER_NAME_SIZE + 200];
     int size = snprintf(text, sizeof(text), "%s %s", origin, what);
 
     host->ops->log(host, level, text, (uint64_t)size);
@@ -116,16 +116,17 @@ static void log_host(const struct engine *e, int32_t level, const char *origin, 
 static void note_end(struct engine *e, const struct transfer *t, enum breaker_result result)
 {
     int64_t pause_ms = 0;
-    char what[160];
-    enum breaker_change change = breaker_end(&e->breaker, t->origin, t, result, transfer_now_ns(t), &pause_ms);
+    char what[160], name[BREAKER_NAME_SIZE];
+    enum breaker_change change =
+        breaker_end(&e->breaker, transfer_breaker_name(t, name), t, result, transfer_now_ns(t), &pause_ms);
 
     if (change == BREAKER_OPENED) {
         (void)snprintf(what, sizeof(what),
                        "does not answer: attempts to this host fail at once for %.1f s (executors.http.breaker)",
                        (double)pause_ms / 1000);
-        log_host(e, CHRONOS_LOG_WARN, t->origin, what);
+        log_host(e, CHRONOS_LOG_WARN, name, what);
     } else if (change == BREAKER_CLOSED) {
-        log_host(e, CHRONOS_LOG_INFO, t->origin, "answers again");
+        log_host(e, CHRONOS_LOG_INFO, name, "answers again");
     }
 }
 
@@ -133,8 +134,8 @@ static void note_end(struct engine *e, const struct transfer *t, enum breaker_re
 static bool refuse(struct engine *e, struct transfer *t)
 {
     struct chronos_result result;
-    char message[MESSAGE_SIZE];
-    int64_t wait_ms = breaker_wait_ms(&e->breaker, t->origin, transfer_now_ns(t));
+    char message[MESSAGE_SIZE], name[BREAKER_NAME_SIZE];
+    int64_t wait_ms = breaker_wait_ms(&e->breaker, transfer_breaker_name(t, name), transfer_now_ns(t));
 
     if (transfer_is_denied(t)) {
         outcome_of_denial(t, &result, message);
@@ -158,14 +159,30 @@ static void enqueue(struct engine *e, struct transfer *t)
     }
 }
 
+/* One more connection than the queue uses is for the lookup. libcurl closes idle connections to stay within the total.
+ * Only the queue limits each host, because libcurl would count all hosts behind a proxy as one. */
+static bool limit_connections(const struct engine *e)
+{
+    long total = (long)(e->queue.max_connections + e->queue.notifications) + 1;
+
+    return curl_multi_setopt(e->multi, CURLMOPT_MAX_TOTAL_CONNECTIONS, total) == CURLM_OK &&
+           curl_multi_setopt(e->multi, CURLMOPT_MAXCONNECTS, (long)e->queue.max_connections) == CURLM_OK;
+}
+
 static void begin(struct engine *e, struct transfer *t)
 {
+    char name[BREAKER_NAME_SIZE];
+
     if (refuse(e, t)) { /* the host may have failed while this request waited */
         return;
     }
-    breaker_begin(&e->breaker, t->origin, t);
+    if (e->settings.defer != NULL && t->easy == NULL) {
+        e->settings.defer->begin(e->settings.host, t->token);
+    }
+    breaker_begin(&e->breaker, transfer_breaker_name(t, name), t);
     t->easy = t->easy == NULL ? handles_take(&e->handles) : t->easy;
-    if (t->easy == NULL || !transfer_prepare(t) || curl_multi_add_handle(e->multi, t->easy) != CURLM_OK) {
+    if (t->easy == NULL || !transfer_prepare(t) || !limit_connections(e) ||
+        curl_multi_add_handle(e->multi, t->easy) != CURLM_OK) {
         note_end(e, t, BREAKER_UNKNOWN);
         complete_with(e, t, CHRONOS_OUTCOME_FAILED, "the request could not be set up");
     }
@@ -181,7 +198,8 @@ static void serve_queue(struct engine *e)
     char message[MESSAGE_SIZE];
     struct transfer *t;
 
-    while ((t = queue_take_overdue(&e->queue, now)) != NULL) {
+    for (struct transfer *next = queue_find_overdue(&e->queue, now); (t = next) != NULL;) {
+        next = t->next_overdue;
         outcome_of_wait(t, &result, message);
         complete(e, t, &result);
     }
@@ -280,7 +298,7 @@ static void hop_ended(struct engine *e, CURL *easy, CURLcode code)
     }
     (void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t);
     (void)curl_easy_getinfo(easy, CURLINFO_HTTP_VERSION, &version);
-    queue_note_version(t, version);
+    queue_note_end(&e->queue, t, version, transfer_now_ns(t));
     note_end(e, t, outcome_for_breaker(t, code));
     if (!transfer_finish(t, code, &result, message)) {
         complete(e, t, &result);
@@ -358,6 +376,9 @@ int32_t engine_start(struct engine *e, const struct chronos_run *run, struct htt
     if (t == NULL) {
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a request");
     }
+    if (e->settings.defer != NULL) {
+        e->settings.defer->defer(e->settings.host, t->token);
+    }
     (void)pthread_mutex_lock(&e->lock);
     list_append(e, t);
     bool sleeps = must_wake(e);
@@ -410,14 +431,6 @@ void engine_cancel(struct engine *e, uint64_t token, int32_t reason)
 
 /* ---- Setup ---- */
 
-/* One more connection than the queue uses is for the lookup. libcurl closes idle connections to stay within the total.
- * Only the queue limits each host, because libcurl would count all hosts behind a proxy as one. */
-static bool set_limits(CURLM *multi, const struct engine_options *options)
-{
-    return curl_multi_setopt(multi, CURLMOPT_MAX_TOTAL_CONNECTIONS, (long)options->max_connections + 1) == CURLM_OK &&
-           curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long)options->max_connections) == CURLM_OK;
-}
-
 int32_t engine_new(const struct chronos_host *host, const struct engine_options *options, struct engine **ret,
                    struct chronos_error *err)
 {
@@ -432,11 +445,12 @@ int32_t engine_new(const struct chronos_host *host, const struct engine_options 
     e->settings = (struct transfer_settings){.host = host,
                                              .proxy = options->proxy == NULL ? "" : options->proxy,
                                              .no_proxy = options->no_proxy == NULL ? "" : options->no_proxy,
-                                             .networks = options->networks};
+                                             .networks = options->networks,
+                                             .defer = host->ops->get_extension(host, CHRONOS_DEFER)};
     e->breaker = (struct breaker){.failures_max = options->breaker_failures, .pause_ms = options->breaker_pause_ms};
     queue_init(&e->queue, (size_t)options->max_connections, (size_t)options->max_connections_per_host, &e->breaker);
     e->multi = curl_multi_new();
-    if (e->multi == NULL || !set_limits(e->multi, options)) {
+    if (e->multi == NULL || !limit_connections(e)) {
         (void)plugin_error(err, CHRONOS_NOMEM, 0, "libcurl cannot be set up");
         goto fail_multi;
     }

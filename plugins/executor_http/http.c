@@ -182,7 +182,7 @@ static const struct chronos_option http_options[] = {
     {"tls.client_key", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..4095",
      "PEM file with its key, an absolute path. Default: the file of the certificate."},
     {"max_connections", CHRONOS_OPTION_INT, 0, "256", "1..10000",
-     "Open connections of this node. Further requests wait."},
+     "Open connections of this node. Further requests wait. Notifications get further ones."},
     {"max_connections_per_host", CHRONOS_OPTION_INT, 0, "32", "1..10000",
      "Open connections to one host and port, at most half of max_connections."},
     {"proxy", CHRONOS_OPTION_STRING, SECRET, NULL, "0..2048",

@@ -1,19 +1,13 @@
 #include "queue.h"
 
-#include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 
-/* Requests on one HTTP/2 connection. Servers allow 100 or more (RFC 9113 section 6.5.2), so this never reaches their
- * limit. */
-enum { STREAMS = 10 };
-
-struct queue_host {
-    struct queue_host *next;
-    char origin[300];
-    struct transfer *first, *last; /* waiting, oldest first */
-    size_t begun;
-    enum queue_limit held_by; /* the limit at the last call of queue_take */
-    long version;             /* the lowest version of its responses; 0: none yet */
+enum {
+    /* Requests on one HTTP/2 connection. Servers allow 100 or more (RFC 9113 section 6.5.2), so this never reaches
+     * their limit. */
+    STREAMS = 10,
+    PLACES_SHARED_MIN = 8 /* with fewer places, one receiver may take them all */
 };
 
 void queue_init(struct queue *q, size_t max_connections, size_t max_per_host, const struct breaker *breaker)
@@ -26,148 +20,234 @@ void queue_init(struct queue *q, size_t max_connections, size_t max_per_host, co
                         .breaker = breaker};
 }
 
-/* ---- Hosts ---- */
-
-static struct queue_host *find_host(struct queue *q, const char *origin)
+static struct group *lane_of(const struct transfer *t)
 {
-    struct queue_host **at = &q->hosts;
-
-    while (*at != NULL && strcmp((*at)->origin, origin) != 0) {
-        at = &(*at)->next;
-    }
-    if (*at == NULL && (*at = calloc(1, sizeof(**at))) != NULL) {
-        memcpy((*at)->origin, origin, strlen(origin) + 1);
-    }
-    return *at;
+    return t->job_group->parent;
 }
 
-static void free_if_unused(struct queue *q, struct queue_host *host)
+static struct group *host_of(const struct transfer *t)
 {
-    struct queue_host **at = &q->hosts;
-
-    if (host->begun > 0 || host->first != NULL) {
-        return;
-    }
-    while (*at != host) {
-        at = &(*at)->next;
-    }
-    *at = host->next;
-    free(host);
+    return lane_of(t)->parent;
 }
+
+/* ---- Limits ---- */
 
 static size_t connections_of(const struct queue *q, size_t begun)
 {
     return begun < q->max_per_host ? begun : q->max_per_host;
 }
 
-static void set_begun(struct queue *q, struct queue_host *host, size_t begun)
+/* `step`: 1, or -1 as an unsigned number. */
+static void count_begun(struct queue *q, const struct transfer *t, size_t step)
 {
-    q->connections -= connections_of(q, host->begun);
-    q->connections += connections_of(q, begun);
-    host->begun = begun;
-}
+    struct group *host = host_of(t);
 
-static enum queue_limit limit_of(const struct queue *q, const struct queue_host *host)
-{
-    size_t most = q->max_per_host * (host->version >= CURL_HTTP_VERSION_2_0 ? STREAMS : 1);
-    size_t more = connections_of(q, host->begun + 1) - connections_of(q, host->begun);
-
-    if (breaker_is_probing(q->breaker, host->origin)) {
-        return LIMIT_PROBE;
+    if (t->is_notification) {
+        q->notifications += step;
+        return;
     }
-    return host->begun >= most ? LIMIT_HOST : q->connections + more > q->max_connections ? LIMIT_NODE : LIMIT_NONE;
+    q->connections -= connections_of(q, host->begun);
+    host->begun += step;
+    q->connections += connections_of(q, host->begun);
+    lane_of(t)->begun += step;
+    t->team_group->begun += step;
 }
 
-void queue_note_version(struct transfer *t, long version)
+static size_t three_quarters(size_t all)
 {
-    if (version > 0 && (t->host->version == 0 || version < t->host->version)) {
-        t->host->version = version;
+    return all - all / 4;
+}
+
+/* Of the last quarter, a lane gets its first one, and one more for each quick answer while it has fewer than are
+ * free. */
+static bool may_take(const struct group *lane, size_t used, size_t all)
+{
+    return used < three_quarters(all) || (used < all && lane->begun <= lane->quick && lane->begun < all - used);
+}
+
+static bool has_place(const struct transfer *t)
+{
+    size_t used = t->team_group->begun;
+
+    return t->places < PLACES_SHARED_MIN ? t->places == 0 || used < t->places : may_take(lane_of(t), used, t->places);
+}
+
+static bool has_connection(const struct queue *q, const struct transfer *t)
+{
+    if (host_of(t)->begun >= q->max_per_host) {
+        return true; /* a further stream */
+    }
+    if (t->has_teams && q->connections >= three_quarters(q->max_connections) &&
+        t->team_group->begun >= three_quarters(q->max_connections)) {
+        return false;
+    }
+    return may_take(lane_of(t), q->connections, q->max_connections);
+}
+
+/* Without the breaker. */
+static enum queue_limit limit_of(const struct queue *q, const struct transfer *t)
+{
+    const struct group *host = host_of(t);
+    size_t most = q->max_per_host * (host->version >= CURL_HTTP_VERSION_2_0 ? STREAMS : 1);
+
+    if (t->is_notification) {
+        return LIMIT_NONE; /* the node runs only a few of each notifier */
+    }
+    if (host->begun >= most || (t->has_teams && lane_of(t)->begun >= three_quarters(most))) {
+        return LIMIT_HOST;
+    }
+    return has_place(t) && has_connection(q, t) ? LIMIT_NONE : LIMIT_NODE;
+}
+
+static bool awaits_probe(const struct queue *q, const struct transfer *t)
+{
+    char name[BREAKER_NAME_SIZE];
+
+    return breaker_is_probing(q->breaker, transfer_breaker_name(t, name));
+}
+
+void queue_note_end(struct queue *q, struct transfer *t, long version, int64_t now_ns)
+{
+    struct group *host = host_of(t), *lane = lane_of(t);
+
+    lane->quick = version > 0 && now_ns - t->begun_ns < QUICK_ANSWER_MS * INT64_C(1000000) ? lane->quick + 1 : 0;
+    if (version == 0) {
+        return;
+    }
+    host->answered_ns = q->hosts.answered_ns = now_ns;
+    if (host->version == 0 || version < host->version) {
+        host->version = version;
     }
 }
 
 /* ---- Requests ---- */
 
+/* Notifications have lanes of their own, so that no other request is in front of them. */
+static struct group *ref_job_group(struct queue *q, const struct transfer *t)
+{
+    char name[TEAM_SIZE + 1];
+    struct group *host = group_ref(&q->groups, &q->hosts, t->origin);
+
+    (void)snprintf(name, sizeof(name), "%c%s", t->is_notification ? 'n' : 'r', t->team);
+    struct group *lane = host == NULL ? NULL : group_ref(&q->groups, host, name);
+    struct group *job = lane == NULL ? NULL : group_ref(&q->groups, lane, t->job_id);
+    group_unref(&q->groups, lane);
+    group_unref(&q->groups, host);
+    return job;
+}
+
 bool queue_add(struct queue *q, struct transfer *t)
 {
-    struct queue_host *host = find_host(q, t->origin);
-
-    if (host == NULL) {
+    t->team_group = group_ref(&q->groups, &q->teams, t->team);
+    t->job_group = t->team_group == NULL ? NULL : ref_job_group(q, t);
+    if (t->job_group == NULL) {
+        group_unref(&q->groups, t->team_group);
         return false;
     }
-    t->host = host;
-    t->ahead = host->last;
-    t->behind = NULL;
-    *(host->last == NULL ? &host->first : &host->last->behind) = t;
-    host->last = t;
+    group_add_waiting(t->job_group, &t->item);
     q->next_end_ns = t->wait_until_ns < q->next_end_ns ? t->wait_until_ns : q->next_end_ns;
     return true;
 }
 
-static void unlink_waiting(struct transfer *t)
+/* The time of a request begins again whenever the line in front of it moves. Otherwise a burst for a healthy receiver
+ * would fail only because it is large. */
+static void follow_line(const struct queue *q, struct transfer *t)
 {
-    *(t->ahead == NULL ? &t->host->first : &t->ahead->behind) = t->behind;
-    *(t->behind == NULL ? &t->host->last : &t->behind->ahead) = t->ahead;
+    const struct group *host = host_of(t);
+
+    transfer_wait_anew(t, host->begun > 0 ? host->answered_ns : q->hosts.answered_ns);
+}
+
+/* The first request of the host that may begin; NULL: none. Notes for each lane what holds it. */
+static struct transfer *look_at_host(const struct queue *q, const struct group *host)
+{
+    struct transfer *next = NULL;
+
+    for (struct line_item *item = host->waiting.first; item != NULL; item = item->behind) {
+        struct group *lane = (struct group *)item;
+        struct transfer *t = (struct transfer *)((struct group *)lane->waiting.first)->waiting.first;
+        enum queue_limit limit = limit_of(q, t);
+        lane->held_by = (int)(limit == LIMIT_NONE && awaits_probe(q, t) ? LIMIT_PROBE : limit);
+        next = next == NULL && lane->held_by == LIMIT_NONE ? t : next;
+    }
+    return next;
 }
 
 struct transfer *queue_take(struct queue *q)
 {
-    struct queue_host *chosen = NULL;
+    struct transfer *chosen = NULL;
 
-    for (struct queue_host *host = q->hosts; host != NULL; host = host->next) {
-        host->held_by = host->first == NULL ? LIMIT_NONE : limit_of(q, host);
-        if (host->first != NULL && host->held_by == LIMIT_NONE && (chosen == NULL || host->begun < chosen->begun)) {
-            chosen = host;
+    for (const struct line_item *item = q->hosts.waiting.first; item != NULL; item = item->behind) {
+        struct transfer *t = look_at_host(q, (const struct group *)item);
+        if (t != NULL && (chosen == NULL || host_of(t)->begun < host_of(chosen)->begun)) {
+            chosen = t;
         }
     }
     if (chosen == NULL) {
         return NULL;
     }
-    struct transfer *t = chosen->first;
-    unlink_waiting(t);
-    set_begun(q, chosen, chosen->begun + 1);
-    t->begun = true;
-    return t;
+    follow_line(q, chosen);
+    group_served(chosen->job_group);
+    group_remove_waiting(chosen->job_group, &chosen->item);
+    count_begun(q, chosen, 1);
+    chosen->begun = true;
+    return chosen;
 }
 
 bool queue_is_for(const struct transfer *t)
 {
-    return strcmp(t->host->origin, t->origin) == 0;
+    return strcmp(host_of(t)->name, t->origin) == 0;
 }
 
 void queue_remove(struct queue *q, struct transfer *t)
 {
-    struct queue_host *host = t->host;
-
-    if (host == NULL) {
+    if (t->job_group == NULL) {
         return;
     }
     if (t->begun) {
-        set_begun(q, host, host->begun - 1);
+        count_begun(q, t, SIZE_MAX);
     } else {
-        unlink_waiting(t);
+        group_remove_waiting(t->job_group, &t->item);
     }
+    group_unref(&q->groups, t->job_group);
+    group_unref(&q->groups, t->team_group);
     t->begun = false;
-    t->host = NULL;
-    free_if_unused(q, host);
+    t->job_group = t->team_group = NULL;
 }
 
-struct transfer *queue_take_overdue(struct queue *q, int64_t now_ns)
+static bool is_overdue(const struct queue *q, struct transfer *t, int64_t now_ns)
 {
-    int64_t next = INT64_MAX;
-
-    if (now_ns < q->next_end_ns) {
-        return NULL;
+    if (t->wait_until_ns > now_ns) {
+        return false;
     }
-    for (struct queue_host *host = q->hosts; host != NULL; host = host->next) {
-        for (struct transfer *t = host->first; t != NULL; t = t->behind) {
-            if (t->wait_until_ns <= now_ns && host->held_by != LIMIT_NONE) {
-                t->held_by = host->held_by;
-                queue_remove(q, t);
-                return t;
-            }
-            next = t->wait_until_ns < next ? t->wait_until_ns : next;
+    t->held_by = (enum queue_limit)lane_of(t)->held_by;
+    follow_line(q, t);
+    return t->wait_until_ns <= now_ns && t->held_by != LIMIT_NONE;
+}
+
+/* `depth`: levels of groups below this one. Adds to the list `*ret`. */
+static void find_overdue(struct queue *q, const struct group *group, int depth, int64_t now_ns, struct transfer **ret)
+{
+    for (struct line_item *item = group->waiting.last; item != NULL; item = item->ahead) {
+        struct transfer *t = (struct transfer *)item;
+        if (depth > 0) {
+            find_overdue(q, (const struct group *)item, depth - 1, now_ns, ret);
+        } else if (is_overdue(q, t, now_ns)) {
+            t->next_overdue = *ret;
+            *ret = t;
+        } else if (t->wait_until_ns < q->next_end_ns) {
+            q->next_end_ns = t->wait_until_ns;
         }
     }
-    q->next_end_ns = next;
-    return NULL;
+}
+
+struct transfer *queue_find_overdue(struct queue *q, int64_t now_ns)
+{
+    struct transfer *overdue = NULL;
+
+    if (now_ns >= q->next_end_ns) {
+        q->next_end_ns = INT64_MAX;
+        find_overdue(q, &q->hosts, 3, now_ns, &overdue);
+    }
+    return overdue;
 }

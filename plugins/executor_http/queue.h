@@ -1,15 +1,21 @@
-/* Applies the limits on connections: holds the requests that wait for a free one and chooses the next. libcurl's own
- * queue has no time limit, and its first request blocks those for other hosts. Engine thread only. */
+/* Applies the limits on connections: holds the requests that wait for a free one and chooses the next
+ * (docs/placement.md, "Connections"). libcurl's own queue has no time limit, and its first request blocks those for
+ * other hosts. Engine thread only. */
 #ifndef EXECUTOR_HTTP_QUEUE_H
 #define EXECUTOR_HTTP_QUEUE_H
 
 #include "breaker.h"
+#include "groups.h"
 #include "transfer.h"
+
+enum { QUICK_ANSWER_MS = 1000 };
 
 struct queue {
     size_t max_connections, max_per_host;
-    size_t connections;            /* maximum number in use */
-    struct queue_host *hosts;      /* hosts with a request that waits or has begun */
+    size_t connections;   /* maximum number in use, without those of notifications */
+    size_t notifications; /* that have begun */
+    struct groups groups;
+    struct group hosts, teams;     /* roots: hosts have lanes, one for each team, and lanes have jobs */
     int64_t next_end_ns;           /* monotonic; the earliest time at which a waiting request gives up */
     const struct breaker *breaker; /* requests wait for the end of a probe, too */
 };
@@ -19,17 +25,18 @@ void queue_init(struct queue *queue, size_t max_connections, size_t max_per_host
 
 /* Adds a request for `transfer->origin`. False: out of memory. */
 bool queue_add(struct queue *queue, struct transfer *transfer);
-/* The next request that may begin: that of the host with the fewest connections in use. NULL: none. */
+/* The next request that may begin: of the host with the fewest connections in use, in turns by team and job. NULL:
+ * none. */
 struct transfer *queue_take(struct queue *queue);
 /* True if a request that has begun may use its connection slot for the next hop too. */
 bool queue_is_for(const struct transfer *transfer);
 /* Accepts a request that waits, one that has begun, and one that is not in the queue. */
 void queue_remove(struct queue *queue, struct transfer *transfer);
-/* Removes and returns a request that has waited until `wait_until_ns`; NULL: none. */
-struct transfer *queue_take_overdue(struct queue *queue, int64_t now_ns);
+/* The requests that have waited until `wait_until_ns`, linked by `next_overdue`. The caller removes them. */
+struct transfer *queue_find_overdue(struct queue *queue, int64_t now_ns);
 
-/* Notes the HTTP version of a response (CURLINFO_HTTP_VERSION): a host with HTTP/2 handles several requests on each
- * connection. */
-void queue_note_version(struct transfer *transfer, long version);
+/* Notes the end of a hop. `version` is CURLINFO_HTTP_VERSION, 0 without a response: a host with HTTP/2 handles several
+ * requests on each connection. */
+void queue_note_end(struct queue *queue, struct transfer *transfer, long version, int64_t now_ns);
 
 #endif

@@ -25,6 +25,24 @@ int64_t transfer_now_ns(const struct transfer *t)
     return t->settings->host->ops->now(t->settings->host, CHRONOS_CLOCK_MONOTONIC);
 }
 
+static void take_owner(struct transfer *t, const struct chronos_run *run)
+{
+    (void)snprintf(t->job_id, sizeof(t->job_id), "%s", run->job_id);
+    t->is_notification = strcmp(run->trigger, "notification") == 0;
+    if (!CHRONOS_HAS(run, struct chronos_run, places)) {
+        return;
+    }
+    t->places = (size_t)run->places;
+    t->has_teams = run->team != NULL;
+    (void)snprintf(t->team, sizeof(t->team), "%s", t->has_teams ? run->team : "");
+}
+
+const char *transfer_breaker_name(const struct transfer *t, char out[BREAKER_NAME_SIZE])
+{
+    (void)snprintf(out, BREAKER_NAME_SIZE, t->team[0] == '\0' ? "%s%s" : "%s (team %s)", t->origin, t->team);
+    return out;
+}
+
 struct transfer *transfer_new(const struct transfer_settings *settings, const struct chronos_run *run,
                               struct http_job *job)
 {
@@ -36,6 +54,7 @@ struct transfer *transfer_new(const struct transfer_settings *settings, const st
     t->token = run->run_token;
     t->output_limit = run->output_limit;
     t->settings = settings;
+    take_owner(t, run);
     t->job = *job;
     t->method = job->method;
     t->with_body = job->body != NULL;
@@ -513,4 +532,14 @@ void transfer_wait(struct transfer *t)
         t->deadline_ns = t->job.limit_ms > 0 ? t->queued_ns + t->job.limit_ms * 1000000 : INT64_MAX;
     }
     t->wait_until_ns = t->queued_ns + (t->deadline_ns - t->queued_ns) / 2;
+}
+
+void transfer_wait_anew(struct transfer *t, int64_t since_ns)
+{
+    if (t->redirects > 0 || since_ns <= t->queued_ns || t->deadline_ns == INT64_MAX) {
+        return;
+    }
+    t->deadline_ns += since_ns - t->queued_ns;
+    t->wait_until_ns += since_ns - t->queued_ns;
+    t->queued_ns = since_ns;
 }

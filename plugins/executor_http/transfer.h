@@ -3,10 +3,17 @@
 #ifndef EXECUTOR_HTTP_TRANSFER_H
 #define EXECUTOR_HTTP_TRANSFER_H
 
+#include "groups.h"
 #include "http_job.h"
 #include "networks.h"
 
-enum { REDIRECTS_MAX = 10, MESSAGE_SIZE = 640 };
+enum {
+    REDIRECTS_MAX = 10,
+    MESSAGE_SIZE = 640,
+    TEAM_SIZE = 256,
+    JOB_ID_SIZE = 64,
+    BREAKER_NAME_SIZE = ORIGIN_SIZE + TEAM_SIZE + 8
+};
 
 /* The limit that a request waits for. */
 enum queue_limit { LIMIT_NONE, LIMIT_HOST, LIMIT_NODE, LIMIT_PROBE };
@@ -17,9 +24,11 @@ struct transfer_settings {
     const char *proxy;    /* "": no proxy */
     const char *no_proxy; /* "": no exceptions */
     struct networks networks;
+    const struct chronos_defer *defer; /* NULL: the host does not have it */
 };
 
 struct transfer {
+    struct line_item item;            /* of the queue */
     struct transfer *previous, *next; /* the engine's list; its lock protects these and the next three members */
     uint64_t token;
     bool cancel_posted;
@@ -34,8 +43,11 @@ struct transfer {
     int64_t waited_ms; /* total time for which hops waited for a free connection */
 
     /* Members of the queue: see queue.h. */
-    struct queue_host *host; /* NULL: not in the queue */
-    struct transfer *ahead, *behind;
+    char team[TEAM_SIZE], job_id[JOB_ID_SIZE];
+    bool has_teams, is_notification;
+    size_t places;                        /* see chronos_run; 0: unknown */
+    struct group *job_group, *team_group; /* NULL: not in the queue */
+    struct transfer *next_overdue;
     int64_t queued_ns, wait_until_ns; /* monotonic */
     bool begun;
     enum queue_limit held_by;
@@ -75,6 +87,10 @@ bool transfer_finish(struct transfer *transfer, CURLcode code, struct chronos_re
 /* Sets how long the next hop may wait for a free connection: half of the remaining time, so that the other half is left
  * for the response. */
 void transfer_wait(struct transfer *transfer);
+/* As if the first hop had begun to wait at `since_ns`, if that is later. */
+void transfer_wait_anew(struct transfer *transfer, int64_t since_ns);
+/* "https://host:443 (team data)": each team has its own breaker for a host. Returns `out`. */
+const char *transfer_breaker_name(const struct transfer *transfer, char out[BREAKER_NAME_SIZE]);
 
 /* For outcome.h. */
 int64_t transfer_now_ns(const struct transfer *transfer); /* monotonic */

@@ -60,7 +60,7 @@ def watch(chronos, seconds):
 
 
 def sh_round(options, number):
-    settings = {"executors": [f"max_concurrent: {AT_A_TIME}"]}
+    settings = {"executors": [f"max_concurrent: {2 * AT_A_TIME}"]}  # one job gets three quarters
     with Chronos(options.work, options.backend, settings) as chronos:
         fill_up(chronos, "true", AT_A_TIME, command="true")
         report = watch(chronos, options.seconds)

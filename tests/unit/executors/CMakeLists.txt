@@ -30,6 +30,11 @@ if(TARGET executor_http)
     SOURCES test_http_parts.c ${http}/networks.c ${http}/breaker.c ${http}/signature.c ${http}/assertions.c
     USES chronos_sdk PkgConfig::CJSON PkgConfig::CRYPTO)
   target_include_directories(test_executor_http_parts PRIVATE ${http})
+  get_target_property(http_sources executor_http SOURCES)
+  list(TRANSFORM http_sources PREPEND ${http}/)
+  chronos_unit_test(executor_http_queue SOURCES test_http_queue.c ${http_sources}
+    USES chronos_sdk PkgConfig::CURL PkgConfig::CJSON PkgConfig::CRYPTO Threads::Threads)
+  target_include_directories(test_executor_http_queue PRIVATE ${http})
 endif()
 set(container ${PROJECT_SOURCE_DIR}/plugins/executor_container)
 chronos_unit_test(executor_container_frames SOURCES test_container_frames.c ${container}/frames.c)

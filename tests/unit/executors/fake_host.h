@@ -39,6 +39,9 @@ struct job {
     uint64_t timeout_ms; /* 0: none. This host does not enforce it */
     const struct chronos_kv *context;
     uint64_t n_context;
+    const char *id, *trigger; /* NULL: "job_01", "schedule" */
+    const char *team;         /* these two as in chronos_run */
+    uint64_t places;
 };
 void job_set(struct job *job, const char *name, const char *value);
 void job_set_key(struct job *job, const char *name, const char *key, const char *value);

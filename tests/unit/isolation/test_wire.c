@@ -56,6 +56,8 @@ static struct chronos_run sample_run(void)
                                 .timeout_ns = 9,
                                 .job_version = 4,
                                 .fencing_number = UINT64_C(1) << 50,
+                                .team = "data",
+                                .places = 192,
                                 .job_id = "job_1",
                                 .job_name = "nightly",
                                 .execution_id = "exec_1",
@@ -85,6 +87,8 @@ static void test_run(void **state)
     assert_int_equal(read.run.timeout_ns, 9);
     assert_int_equal(read.run.job_version, 4);
     assert_int_equal(read.run.fencing_number, run.fencing_number);
+    assert_string_equal(read.run.team, "data");
+    assert_int_equal(read.run.places, 192);
     assert_int_equal(read.run.output_limit, 1000);
     assert_string_equal(read.run.job_id, "job_1");
     assert_string_equal(read.run.job_name, "nightly");

@@ -93,6 +93,16 @@ static void read_label(void *arg, uint64_t serial, struct job_label *ret)
             (void)snprintf(ret->name, sizeof ret->name, "%s", sim->jobs[i].name);
 }
 
+static const struct team *team_of(void *arg, const struct teams *teams, uint64_t serial)
+{
+    const struct sim *sim = arg;
+    struct state_view view;
+    OK(state_view_begin(sim->state, &view, &failure));
+    const struct team *team = teams_of_job(teams, &view, serial);
+    state_view_end(&view);
+    return team;
+}
+
 struct sim *sim_new(uint64_t seed)
 {
     struct store_options options = {.role = CHRONOS_STORAGE_STATE, .directory = "/", .max_readers = 8};
@@ -111,6 +121,7 @@ struct sim *sim_new(uint64_t seed)
     sim->config = (struct scheduler_config){.zones = {.load = zoneinfo_load, .nearest = zoneinfo_nearest},
                                             .selects = is_selected,
                                             .read_label = read_label,
+                                            .team_of = team_of,
                                             .arg = sim,
                                             .node_id = sim->leader,
                                             .misfire_threshold_ms = SIM_MISFIRE_MS,
@@ -179,7 +190,9 @@ static void follow_clock(const struct sim *sim, struct scheduler *scheduler)
 {
     struct scheduler_clock clock = {.stamp_ahead_ms = sim->level_2 ? stamp_now(sim) - sim_now(sim) : 0,
                                     .tolerance_ms = SIM_TOLERANCE_MS,
-                                    .feature_level = sim->level_2 ? 2 : 1};
+                                    .feature_level = sim->level_3   ? 3
+                                                     : sim->level_2 ? 2
+                                                                    : 1};
     scheduler_follow_clock(scheduler, &clock);
 }
 

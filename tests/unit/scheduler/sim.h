@@ -158,6 +158,7 @@ struct sim {
     uint32_t proposed_under;      /* leadership that proposed it */
     int64_t set_ms, changed_ms;   /* real_ms when the clock was set, and when a resource changed; 0: never */
     bool level_2;                 /* commands have feature level 2, and stamps never go back */
+    bool level_3;                 /* the scheduler is told so; the model knows only a part of that level */
     int64_t stamp_ms, stamped_ms; /* the newest stamp, and its time in real_ms */
     struct heap events;
     uint64_t event_order;

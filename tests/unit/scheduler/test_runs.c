@@ -162,7 +162,7 @@ static void test_an_entry_has_a_limit_of_assignments(void **state)
     struct sim_job *job = parallel(sim, "a", "@manually", "shell");
     trigger_many(sim, job, DECISIONS_PER_ENTRY_MAX + 1);
     sim->nodes_silent = true;
-    sim_node_up(sim, "n1", DECISIONS_PER_ENTRY_MAX + 10, NULL);
+    sim_node_up(sim, "n1", 2 * DECISIONS_PER_ENTRY_MAX, NULL);
     uint64_t before = sim->commands;
     sim_run_for(sim, SECOND);
     assert_int_equal(sim->commands, before + 2);

@@ -455,7 +455,7 @@ static void fields_that_are_not_known(void **state)
     assert_int_equal(command.size, COMMAND_HEADER_SIZE + COMMAND_RAISE_SIZE);
     command.size -= 4;
     size_t begin = fields_begin(&command);
-    put_field(&command, 9, (struct bytes){"x", 1});
+    put_field(&command, COMMAND_FIELD_OWN - 1, (struct bytes){"x", 1});
     fields_end(&command, begin);
     struct reader r = command_body(buffer_bytes(&command));
     assert_false(take_command_fields(&r, COMMAND_NOOP, &origin, NULL));

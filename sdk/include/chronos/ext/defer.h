@@ -1,0 +1,32 @@
+/* An extension of the host, since ABI 1.1: for executors whose runs may wait for a connection before they do anything.
+ *
+ * A deferred run is pending. It takes no place of the node's executors.max_concurrent, and the job's timeout does not
+ * run, so the plugin must limit the wait itself. cancel() and complete() work as for any run. If the node stops, it
+ * cancels the run, and another node starts it. */
+#ifndef CHRONOS_EXT_DEFER_H
+#define CHRONOS_EXT_DEFER_H
+
+#include "../abi.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+struct chronos_host;
+
+#define CHRONOS_DEFER "chronos.host.defer/1"
+struct chronos_defer {
+    uint32_t struct_size;
+    uint32_t reserved0; /* zero */
+    /* [executor] Only during start() of this run, and before its work can begin. Later it has no effect. */
+    void (*defer)(const struct chronos_host *host, uint64_t run_token);
+    /* [any] Call it before the run's first effect. The run starts now, and takes a place even if none is free, so keep
+     * to chronos_run.places. No effect on a run that is not deferred. */
+    void (*begin)(const struct chronos_host *host, uint64_t run_token);
+};
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
