@@ -8,10 +8,11 @@
 #include "ctl/text.h"
 #include "yaml/schema.h"
 
+/* A chunk has whole characters. Unsafe ones stand between double quotes: see emit_string. */
 static int write_chunk(void *arg, unsigned char *data, size_t size)
 {
     struct buffer *out = arg;
-    buffer_append(out, data, size);
+    text_append_escaped(out, data, size);
     return out->failed == STATUS_OK;
 }
 
@@ -24,8 +25,8 @@ static bool emit_scalar(yaml_emitter_t *emitter, const char *text, size_t size, 
            yaml_emitter_emit(emitter, &event);
 }
 
-/* libyaml prints characters that change the direction of text unescaped. In double quotes it escapes only what it
- * considers unprintable. So text with such characters is escaped completely. */
+/* libyaml prints characters that change the direction of text unescaped. They need double quotes, so that
+ * write_chunk can escape them. */
 static bool has_unsafe(const char *text, size_t size)
 {
     for (size_t at = 0; at < size;) {
@@ -40,13 +41,8 @@ static bool has_unsafe(const char *text, size_t size)
 static bool emit_string(yaml_emitter_t *emitter, const char *text)
 {
     size_t size = strlen(text);
-    bool unsafe = has_unsafe(text, size);
-    if (unsafe || yaml_text_is_ambiguous(text)) {
-        emitter->unicode = !unsafe; /* escapes everything beyond ASCII */
-        bool done = emit_scalar(emitter, text, size, false, YAML_DOUBLE_QUOTED_SCALAR_STYLE);
-        emitter->unicode = 1;
-        return done;
-    }
+    if (has_unsafe(text, size) || yaml_text_is_ambiguous(text))
+        return emit_scalar(emitter, text, size, false, YAML_DOUBLE_QUOTED_SCALAR_STYLE);
     if (memchr(text, '\n', size) != NULL)
         return emit_scalar(emitter, text, size, false, YAML_LITERAL_SCALAR_STYLE);
     yaml_event_t event;

@@ -54,22 +54,6 @@ void show_elapsed(int64_t ms, char out[RELATIVE_TEXT_SIZE])
 
 /* --- JSON --- */
 
-/* Escapes C1, DEL and direction characters in the output of json_print; all of them are inside of strings. */
-static void append_escaped(struct buffer *out, const char *text, size_t size)
-{
-    for (size_t at = 0; at < size;) {
-        const uint8_t *byte = (const uint8_t *)text + at;
-        size_t sequence = utf8_sequence_size(byte, size - at);
-        sequence = sequence > 0 ? sequence : 1;
-        uint32_t code = text_code(byte, sequence);
-        if (code >= 0x7f && text_is_unsafe(code))
-            buffer_appendf(out, "\\u%04x", (unsigned)code);
-        else
-            buffer_append(out, byte, sequence);
-        at += sequence;
-    }
-}
-
 static void append_indent(struct buffer *out, int depth)
 {
     buffer_appendf(out, "\n%*s", depth * INDENT, "");
@@ -80,7 +64,7 @@ static void append_scalar(struct buffer *out, const cJSON *value)
     struct buffer text;
     buffer_init(&text, SCALAR_MAX);
     json_print(&text, value);
-    append_escaped(out, text.data, text.size);
+    text_append_escaped(out, text.data, text.size);
     if (text.failed != STATUS_OK && out->failed == STATUS_OK)
         out->failed = text.failed;
     buffer_deinit(&text);
@@ -92,7 +76,7 @@ static void append_key(struct buffer *out, const char *key)
     buffer_init(&text, SCALAR_MAX);
     struct json_writer w = json_writer_on(&text);
     json_string(&w, key);
-    append_escaped(out, text.data, text.size);
+    text_append_escaped(out, text.data, text.size);
     buffer_append_string(out, ": ");
     buffer_deinit(&text);
 }
@@ -105,7 +89,7 @@ static void append_json(struct buffer *out, const cJSON *value, int depth)
         return;
     }
     buffer_append_char(out, is_object ? '{' : '[');
-    for (const cJSON *child = value->child; child != NULL; child = child->next) {
+    for (const cJSON *child = value->child; child != NULL && out->failed == STATUS_OK; child = child->next) {
         append_indent(out, depth + 1);
         if (is_object)
             append_key(out, child->string);

@@ -98,16 +98,47 @@ size_t table_row_count(const struct table *table)
     return table->cell_count / table->column_count;
 }
 
+static const char *const colours[] = {[CELL_PLAIN] = "\x1b[0m",
+                                      [CELL_GOOD] = "\x1b[32m",
+                                      [CELL_BAD] = "\x1b[31m",
+                                      [CELL_BUSY] = "\x1b[36m",
+                                      [CELL_FAINT] = "\x1b[2m"};
+
 void style_append(struct buffer *out, enum cell_style style, bool colour, const char *text, size_t size)
 {
-    static const char *const codes[] = {NULL, "32", "31", "36", "2"};
-    if (!colour || codes[style] == NULL) {
-        buffer_append(out, text, size);
-        return;
-    }
-    buffer_appendf(out, "\x1b[%sm", codes[style]);
+    colour = colour && style != CELL_PLAIN;
+    buffer_append_string(out, colour ? colours[style] : "");
     buffer_append(out, text, size);
-    buffer_append_string(out, "\x1b[0m");
+    buffer_append_string(out, colour ? colours[CELL_PLAIN] : "");
+}
+
+/* The size of the colour that style_append has written at `at`; 0: there is none. */
+static size_t colour_size(const char *at, size_t size)
+{
+    for (size_t i = 0; i < sizeof colours / sizeof *colours; i++)
+        if (strlen(colours[i]) <= size && memcmp(at, colours[i], strlen(colours[i])) == 0)
+            return strlen(colours[i]);
+    return 0;
+}
+
+void style_make_safe(struct buffer *text, bool colour)
+{
+    struct buffer safe;
+    size_t done = 0;
+    if (text->failed != STATUS_OK || text->size == 0)
+        return;
+    buffer_init(&safe, text->limit);
+    for (size_t at = 0; at < text->size && colour; at++) {
+        const size_t size = text->data[at] == '\x1b' ? colour_size(text->data + at, text->size - at) : 0;
+        if (size == 0)
+            continue;
+        text_append_escaped(&safe, text->data + done, at - done);
+        buffer_append(&safe, text->data + at, size);
+        done = at + size;
+    }
+    text_append_escaped(&safe, text->data + done, text->size - done);
+    buffer_deinit(text);
+    *text = safe;
 }
 
 static void append_gap(struct buffer *out, size_t count)

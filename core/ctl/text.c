@@ -41,6 +41,12 @@ static size_t append_safe(struct buffer *out, const uint8_t *data, size_t size, 
 {
     size_t at = 0;
     while (at < size) {
+        const size_t plain = plain_text_size((const char *)data + at, size - at);
+        if (plain > 0) {
+            buffer_append(out, data + at, plain);
+            at += plain;
+            continue;
+        }
         size_t sequence = utf8_sequence_size(data + at, size - at);
         if (sequence > 0) {
             append_character(out, data + at, sequence, keep);
@@ -58,6 +64,29 @@ static size_t append_safe(struct buffer *out, const uint8_t *data, size_t size, 
 void text_append_safe(struct buffer *out, const void *data, size_t size, enum text_keep keep)
 {
     (void)append_safe(out, data, size, keep, false);
+}
+
+static bool is_layout(const uint8_t *at, const uint8_t *end)
+{
+    return *at == '\n' || *at == '\t' || (*at == '\r' && end - at > 1 && at[1] == '\n');
+}
+
+void text_append_escaped(struct buffer *out, const void *data, size_t size)
+{
+    for (const uint8_t *at = data; size > 0;) {
+        size_t step = plain_text_size((const char *)at, size);
+        bool is_safe = step > 0;
+        if (!is_safe && (step = utf8_sequence_size(at, size)) > 0)
+            is_safe = !text_is_unsafe(text_code(at, step)) || is_layout(at, at + size);
+        if (is_safe)
+            buffer_append(out, at, step);
+        else if (step > 0)
+            buffer_appendf(out, "\\u%04x", (unsigned)text_code(at, step));
+        else
+            buffer_appendf(out, "\\x%02x", at[step++]);
+        at += step;
+        size -= step;
+    }
 }
 
 void text_filter_feed(struct text_filter *filter, struct buffer *out, const void *data, size_t size,

@@ -18,7 +18,12 @@ enum text_keep {
  * characters that change the direction of text. */
 void text_append_safe(struct buffer *out, const void *data, size_t size, enum text_keep keep);
 
-/* The same for a stream, whose pieces may split a character. */
+/* Appends JSON or YAML, with \u202e and the like for unsafe characters, which mean the same between double quotes.
+ * Keeps
+ * "\n", "\r\n" and "\t". */
+void text_append_escaped(struct buffer *out, const void *data, size_t size);
+
+/* The same as text_append_safe for a stream, whose pieces may split a character. */
 struct text_filter {
     uint8_t held[4];
     size_t held_size;

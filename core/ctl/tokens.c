@@ -77,6 +77,7 @@ static int show_created(struct invocation *invocation, const cJSON *token, const
     }
     buffer_init(&text, 4096);
     describe(invocation, token, &text);
+    style_make_safe(&text, false); /* it may go to standard error */
     if (secret == NULL)
         buffer_append(out, text.data, text.size);
     else if (invocation->out_is_terminal)

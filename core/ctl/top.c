@@ -225,6 +225,7 @@ static void draw(struct invocation *invocation, const struct top *top)
     } else {
         buffer_appendf(&text, "%s\n", message);
     }
+    style_make_safe(&text, invocation->colour);
     screen_draw(&text);
     overview_deinit(&overview);
     buffer_deinit(&text);

@@ -56,6 +56,8 @@ static void test_values(void **state)
                 "a: 1\nb:\n- true\n- null\n- 1.5\nc: {}\nd: []\ne:\n  f: g\n");
     assert_yaml("{\"schedule\":\"*/5 * * * *\"}", "schedule: '*/5 * * * *'\n");
     assert_yaml("{\"schedule\":\"0 9 * * 1-5\"}", "schedule: 0 9 * * 1-5\n");
+    /* libyaml holds back the first members of an object */
+    assert_yaml("{\"a\\u202e\":[\"\\u00e4\\u2066\\n\"]}", "\"a\\u202e\":\n- \"\xc3\xa4\\u2066\\n\"\n");
     assert_yaml("{\"command\":\"a\\nb\\n\"}", "command: |\n  a\n  b\n");
 }
 
