@@ -20,6 +20,7 @@ enum { KEY_RANDOM_SIZE = 16, KEY_HEADER_SIZE = sizeof key_name + 2 * KEY_RANDOM_
 enum {
     URL_MAX = 32 * 1024,
     AUTHORIZATION_MAX = 1024,
+    WITHHELD_SIZE = 1024,
     RETRY_DEFAULT_MS = 1000,
     RETRY_MIN_MS = 100,
     RETRY_MAX_MS = 10000,
@@ -40,8 +41,9 @@ struct client {
     bool is_session;                  /* the token is that of a session */
     bool is_for_owner;                /* only servers that run as `owner` get it */
     uid_t owner;
-    char *ca_file;   /* NULL: the system's authorities */
-    char *cert_file; /* NULL: no certificate of the client */
+    char withheld[WITHHELD_SIZE]; /* "": nothing */
+    char *ca_file;                /* NULL: the system's authorities */
+    char *cert_file;              /* NULL: no certificate of the client */
     char curl_error[CURL_ERROR_SIZE];
     struct error save_error; /* code OK: no error */
 };
@@ -126,6 +128,14 @@ enum status client_set_token_of(struct client *client, struct bytes token, uid_t
     client->is_for_owner = true;
     client->owner = owner;
     return client_set_token(client, token, err);
+}
+
+void client_set_withheld(struct client *client, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(client->withheld, sizeof client->withheld, format, args); /* a name and a server fit */
+    va_end(args);
 }
 
 unsigned client_server_count(const struct client *client)
@@ -386,6 +396,8 @@ static CURLcode try_server(struct client *client, const struct server *server, c
     CURLcode code = CURLE_OUT_OF_MEMORY;
     bool has_token = client->authorization.size > 0 && (!client->is_for_owner || server_is_of(server, client->owner));
     response->is_untold = !has_token && server->is_loopback;
+    response->is_not_of_owner = client->is_for_owner && !server->is_loopback;
+    response->withheld = !has_token && client->withheld[0] != '\0' ? client->withheld : NULL;
     response->is_of_session = has_token && client->is_session;
     response->is_told_for_owner = has_token && client->is_for_owner;
     if (url.failed == STATUS_OK && make_headers(client, has_token, request, &headers)) {
@@ -521,7 +533,8 @@ static enum status not_reached(const struct client *client, const struct server 
         return certificate_refused(client, server, verdict, why, err);
     }
     if (certificate_verdict(client) != NULL)
-        return error_set(err, STATUS_IO, "%s: %s", server->shown, certificate_verdict(client));
+        return error_set(err, STATUS_IO, "%s: %s%s%s", server->shown, certificate_verdict(client),
+                         client->withheld[0] != '\0' ? "; " : "", client->withheld);
     if (code == CURLE_SSL_CERTPROBLEM)
         return error_set(err, STATUS_INVALID,
                          "--cert-file %s: needs a certificate and its key (PEM, without a passphrase): %s",

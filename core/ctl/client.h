@@ -52,6 +52,8 @@ struct response {
     bool is_untold;         /* a server on this machine responded, but did not get the token */
     bool is_told_for_owner; /* it got the token of client_set_token_of */
     bool is_of_session;     /* it got the token of client_set_session */
+    bool is_not_of_owner; /* a server on another machine responded, and did not get the token of client_set_token_of */
+    const char *withheld; /* the text of client_set_withheld if no token was sent, borrowed from the client; or NULL */
 };
 void response_deinit(struct response *response); /* accepts a zeroed one */
 
@@ -67,6 +69,8 @@ must_use enum status client_set_token(struct client *client, struct bytes token,
 must_use enum status client_set_session(struct client *client, struct bytes token, struct error *err);
 /* The same, but only for servers on this machine that run as the user `owner`; others never get the token. */
 must_use enum status client_set_token_of(struct client *client, struct bytes token, uid_t owner, struct error *err);
+/* Says which credentials the user has for other servers, and what to type, in case a server asks for some. */
+void client_set_withheld(struct client *client, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* PEM files for https:// servers; each may be NULL. `ca_file`: the authorities to trust instead of the system's.
  * `cert_file`: this client's certificate and its key. Copies the paths. INVALID if a file cannot be read. */

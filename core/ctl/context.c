@@ -228,33 +228,89 @@ static bool has_variable(const char *name)
     return value != NULL && *value != '\0';
 }
 
-enum status context_take(const struct command_set *set, struct arguments *arguments, struct context *context,
-                         struct error *err)
+/* Of --server or the variable; NULL: neither is set. */
+static const char *named_servers(const struct arguments *arguments)
 {
-    char name[CONTEXT_NAME_SIZE];
-    const char *given = arguments_text(arguments, "context");
-    *context = (struct context){.name = ""};
-    if (given == NULL) {
-        if (arguments_has(arguments, "server") || has_variable("CHRONOSCTL_SERVER"))
-            return STATUS_OK;
-        if (read_choice(name, err) != STATUS_OK)
-            return err->code;
-        if (name[0] == '\0')
-            return STATUS_OK;
+    const char *given = arguments_text(arguments, "server");
+    return given == NULL && has_variable("CHRONOSCTL_SERVER") ? getenv("CHRONOSCTL_SERVER") : given;
+}
+
+bool context_has_servers(const struct context *context, const char *list)
+{
+    struct server own[CLIENT_SERVERS_MAX], others[CLIENT_SERVERS_MAX];
+    unsigned own_count, count;
+    struct error ignored; /* the client reports a list that is wrong */
+    if (servers_parse(context->servers, own, &own_count, &ignored) != STATUS_OK ||
+        servers_parse(list, others, &count, &ignored) != STATUS_OK)
+        return false;
+    for (unsigned i = 0; i < count; i++) {
+        unsigned at = 0;
+        while (at < own_count && strcmp(own[at].shown, others[i].shown) != 0)
+            at++;
+        if (at == own_count)
+            return false;
     }
-    if (find_context(given != NULL ? given : name, context, err) != STATUS_OK)
-        return given != NULL ? err->code
-                             : error_wrap(err, "the context of `chronosctl context use` (--none there ends it)");
+    return true;
+}
+
+/* `is_named`: by --context, which wins against variables. */
+static bool gives_file(const struct context *context, const struct arguments *arguments, int index, bool is_named)
+{
+    return context->files[index][0] != '\0' && !arguments_has(arguments, files[index].flag) &&
+           (is_named || !has_variable(files[index].variable));
+}
+
+static enum status take_whole(const struct command_set *set, struct arguments *arguments, const struct context *context,
+                              bool is_named, struct error *err)
+{
     arguments_add(set, arguments, "server", context->servers);
     for (int i = 0; i < CONTEXT_FILES; i++) {
-        if (context->files[i][0] == '\0' || arguments_has(arguments, files[i].flag) ||
-            (given == NULL && has_variable(files[i].variable)))
+        if (!gives_file(context, arguments, i, is_named))
             continue;
         if (check_file(context, i, err) != STATUS_OK)
             return err->code;
         arguments_add(set, arguments, files[i].flag, context->files[i]);
     }
     return STATUS_OK;
+}
+
+/* A command that names its servers also works while the context has an error. */
+static void take_if_same_cluster(const struct command_set *set, struct arguments *arguments, struct context *context)
+{
+    char name[CONTEXT_NAME_SIZE];
+    struct error ignored;
+    const bool is_found = read_choice(name, &ignored) == STATUS_OK && name[0] != '\0' &&
+                          find_context(name, context, &ignored) == STATUS_OK;
+    if (!is_found || !context_has_servers(context, named_servers(arguments))) {
+        *context = (struct context){.name = ""};
+        (void)snprintf(context->left_out, sizeof context->left_out, "%s", is_found ? name : "");
+        return;
+    }
+    for (int i = 0; i < CONTEXT_FILES; i++)
+        if (gives_file(context, arguments, i, false) && check_file(context, i, &ignored) == STATUS_OK)
+            arguments_add(set, arguments, files[i].flag, context->files[i]);
+}
+
+enum status context_take(const struct command_set *set, struct arguments *arguments, struct context *context,
+                         struct error *err)
+{
+    char name[CONTEXT_NAME_SIZE];
+    const char *given = arguments_text(arguments, "context");
+    *context = (struct context){.name = ""};
+    if (given != NULL)
+        return find_context(given, context, err) == STATUS_OK ? take_whole(set, arguments, context, true, err)
+                                                              : err->code;
+    if (named_servers(arguments) != NULL) {
+        take_if_same_cluster(set, arguments, context);
+        return STATUS_OK;
+    }
+    if (read_choice(name, err) != STATUS_OK)
+        return err->code;
+    if (name[0] == '\0')
+        return STATUS_OK;
+    if (find_context(name, context, err) != STATUS_OK)
+        return error_wrap(err, "the context of `chronosctl context use` (--none there ends it)");
+    return take_whole(set, arguments, context, false, err);
 }
 
 /* --- commands --- */
@@ -323,15 +379,20 @@ int run_context_list(struct invocation *invocation)
     int code = EXIT_CODE_OK;
     if (read_contexts(&file, &contexts, &err) != STATUS_OK || read_choice(name, &err) != STATUS_OK)
         return complain_usage("%s", err.message);
-    bool is_off =
-        used == NULL && (arguments_has(&invocation->arguments, "server") || has_variable("CHRONOSCTL_SERVER"));
+    const char *servers = used == NULL ? named_servers(&invocation->arguments) : NULL;
+    bool is_off = servers != NULL;
     used = used != NULL ? used : name;
     cJSON *answer = cJSON_CreateObject(), *list = cJSON_AddArrayToObject(answer, "contexts");
     cJSON_ArrayForEach(json, contexts) {
         struct context context;
-        if (read_context(json, &context, &err) != STATUS_OK)
+        if (read_context(json, &context, &err) != STATUS_OK) {
             code = complain_usage("%s", err.message); /* and shows the others */
-        else if (!add_context(list, &context, !is_off && strcmp(used, context.name) == 0))
+            continue;
+        }
+        const bool is_used =
+            strcmp(used, context.name) == 0 && (servers == NULL || context_has_servers(&context, servers));
+        is_off = is_off && !is_used;
+        if (!add_context(list, &context, is_used))
             code = EXIT_CODE_REFUSED;
     }
     int shown = show_contexts(invocation, answer);
@@ -384,7 +445,7 @@ int run_context_use(struct invocation *invocation)
     format_servers(&context, &servers);
     buffer_appendf(&invocation->out, "context \"%s\" is in use: %s\n", context.name, servers.data);
     buffer_deinit(&servers);
-    if (has_variable("CHRONOSCTL_SERVER"))
+    if (has_variable("CHRONOSCTL_SERVER") && !context_has_servers(&context, getenv("CHRONOSCTL_SERVER")))
         complain(NULL, "warning: the variable CHRONOSCTL_SERVER is set, and wins against it");
     return EXIT_CODE_OK;
 }

@@ -6,6 +6,7 @@
 
 #include "ctl/arguments.h"
 #include "ctl/client.h"
+#include "ctl/context.h"
 #include "ctl/problem.h"
 #include "ctl/table.h"
 
@@ -17,6 +18,7 @@ struct invocation {
     const struct command_set *set;
     struct arguments arguments;
     struct client *client;
+    const struct context *context; /* that the command uses; its name is "" if there is none */
     enum format format;
     bool colour;
     bool out_is_terminal;
@@ -24,7 +26,8 @@ struct invocation {
     struct buffer out; /* text for standard output; invocation_print writes it, at the latest at the end */
 };
 
-/* Writes the text in `out` to standard output. On failure reports it and returns EXIT_CODE_REFUSED. */
+/* Writes the text in `out` to standard output; a terminal gets no control characters. On failure reports it and returns
+ * EXIT_CODE_REFUSED. */
 int invocation_print(struct invocation *invocation);
 
 /* Prints a value for -o json or -o yaml; `format` must be one of these. */

@@ -125,7 +125,7 @@ int run_logout(struct invocation *invocation)
     const char *server = client_server_at(invocation->client, 0);
     struct error err;
     int code = EXIT_CODE_OK;
-    cJSON *session = session_find(invocation->client);
+    cJSON *session = session_find(invocation->client, invocation->context);
     if (session == NULL)
         complain(NULL, "nobody is signed in at %s", server);
     while (session != NULL && code == EXIT_CODE_OK) { /* an older one may have more servers */
@@ -139,7 +139,7 @@ int run_logout(struct invocation *invocation)
         if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
             buffer_appendf(&invocation->out, "%s is signed out\n", name != NULL ? name : "-");
         cJSON_Delete(session);
-        session = code == EXIT_CODE_OK ? session_find(invocation->client) : NULL;
+        session = code == EXIT_CODE_OK ? session_find(invocation->client, invocation->context) : NULL;
     }
     return code;
 }

@@ -100,13 +100,30 @@ static bool is_local(const struct command *command)
 /* Uses the session of `chronosctl login` if there is one. */
 static enum status give_session(struct invocation *invocation, bool *ret_is_there, struct error *err)
 {
-    cJSON *session = session_find(invocation->client);
+    cJSON *session = session_find(invocation->client, invocation->context);
     const char *token = member_string(session, "token");
     enum status status =
         token != NULL ? client_set_session(invocation->client, (struct bytes){token, strlen(token)}, err) : STATUS_OK;
     *ret_is_there = token != NULL;
     cJSON_Delete(session);
     return status;
+}
+
+/* For a 401: the user has a token, but for other servers. */
+static void note_what_is_withheld(struct invocation *invocation)
+{
+    const char *name = invocation->context->left_out, *server = client_server_at(invocation->client, 0);
+    if (name[0] != '\0')
+        client_set_withheld(
+            invocation->client,
+            "the token, session and certificate of the context \"%s\" were not sent, because this is not "
+            "one of its servers; to send them, add --context %s --server %s",
+            name, name, server);
+    else if (session_file_has_any())
+        client_set_withheld(invocation->client,
+                            "no token was sent, because you signed in at other servers; sign in here with chronosctl "
+                            "login --server %s",
+                            server);
 }
 
 static enum status give_token(struct invocation *invocation, struct error *err)
@@ -125,6 +142,8 @@ static enum status give_token(struct invocation *invocation, struct error *err)
         status = give_session(invocation, &has_session, err);
     }
     if (status == STATUS_OK && token.size == 0 && !has_session) {
+        if (!is_local(command))
+            note_what_is_withheld(invocation);
         token_of_installation(&token, &owner);
         if (token.size > 0)
             status = client_set_token_of(invocation->client, buffer_bytes(&token), owner, err);
@@ -138,7 +157,7 @@ static enum status give_token(struct invocation *invocation, struct error *err)
 static int run(struct invocation *invocation)
 {
     struct error err;
-    struct context context;
+    static struct context context; /* the arguments point into it */
     const struct arguments *arguments = &invocation->arguments;
     const char *format = arguments_text(arguments, "output");
     if (!parse_format(format, &invocation->format))
@@ -151,6 +170,7 @@ static int run(struct invocation *invocation)
         return complain_usage("%s", err.message);
     if (client_new(server_list(arguments), request_timeout(invocation), &invocation->client, &err) != STATUS_OK)
         return complain_usage("%s", err.message);
+    invocation->context = &context;
     invocation->colour = wants_colour(invocation);
     bool is_set = give_files(invocation, &err) == STATUS_OK && give_token(invocation, &err) == STATUS_OK;
     int code = is_set ? arguments->command->run(invocation) : complain_usage("%s", err.message);

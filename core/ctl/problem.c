@@ -52,6 +52,19 @@ void complain(const char *prefix, const char *format, ...)
     va_end(args);
 }
 
+void complain_lines(const struct buffer *lines)
+{
+    struct buffer out;
+    buffer_init(&out, SIZE_MAX);
+    for (const char *at = lines->data, *end; at != NULL && (end = strchr(at, '\n')) != NULL; at = end + 1) {
+        begin(&out, NULL);
+        buffer_append(&out, at, (size_t)(end + 1 - at));
+        if (out.size > PROBLEM_TEXT_MAX || end[1] == '\0')
+            print(&out); /* leaves it empty */
+    }
+    buffer_deinit(&out);
+}
+
 int complain_usage(const char *format, ...)
 {
     va_list args;
@@ -243,6 +256,15 @@ static void append_strange(struct buffer *out, const char *server, const struct 
     buffer_append_char(out, '\n');
 }
 
+static void append_hint(struct buffer *out, const char *hint)
+{
+    if (hint == NULL)
+        return;
+    begin(out, NULL);
+    text_append_safe(out, hint, strlen(hint), TEXT_ONE_LINE);
+    buffer_append_char(out, '\n');
+}
+
 void problem_text(const struct arguments *arguments, const char *prefix, const char *server,
                   const struct response *response, struct buffer *out)
 {
@@ -255,13 +277,13 @@ void problem_text(const struct arguments *arguments, const char *prefix, const c
     else
         append_strange(out, server, response);
     cJSON_Delete(problem);
-    bool was_sent = response->is_told_for_owner;
-    const char *hint = response->status != 401           ? NULL
-                       : response->is_of_session         ? "your session has ended; run chronosctl login again"
-                       : was_sent || response->is_untold ? token_of_installation_hint(was_sent)
-                                                         : NULL;
-    if (hint != NULL)
-        buffer_appendf(out, "chronosctl: %s\n", hint);
+    if (response->status != 401)
+        return;
+    append_hint(out, response->withheld);
+    if (response->is_of_session)
+        append_hint(out, "your session has ended; run chronosctl login again");
+    else if (response->is_told_for_owner || response->is_untold || response->is_not_of_owner)
+        append_hint(out, token_of_installation_hint(response));
 }
 
 int problem_report(const struct arguments *arguments, const char *prefix, const char *server,

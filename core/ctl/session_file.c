@@ -17,6 +17,7 @@ static const char file_name[] = "sessions.json";
 /* An empty list if there is no file that this user can read. */
 static cJSON *read_sessions(void)
 {
+    static bool has_warned;
     char path[FILE_PATH_SIZE];
     struct buffer text;
     struct error err;
@@ -27,8 +28,9 @@ static cJSON *read_sessions(void)
     enum status status = file_read(path, &text, &err);
     if (status == STATUS_OK)
         status = json_parse(text.size > 0 ? text.data : "", text.size, &sessions, &err);
-    if (status != STATUS_OK)
+    if (status != STATUS_OK && !has_warned)
         complain(NULL, "warning: %s is damaged; chronosctl login writes it anew: %s", path, err.message);
+    has_warned = has_warned || status != STATUS_OK;
     if (text.data != NULL)
         explicit_bzero(text.data, text.size);
     buffer_deinit(&text);
@@ -95,18 +97,40 @@ static bool is_done(const cJSON *session, const struct client *client, int64_t n
     return true;
 }
 
-cJSON *session_find(const struct client *client)
+static bool is_of_context(const cJSON *session, const struct context *context)
+{
+    const cJSON *server, *servers = cJSON_GetObjectItemCaseSensitive(session, "servers");
+    cJSON_ArrayForEach(server, servers)
+        if (!cJSON_IsString(server) || !context_has_servers(context, server->valuestring))
+            return false;
+    return cJSON_GetArraySize(servers) > 0;
+}
+
+cJSON *session_find(const struct client *client, const struct context *context)
 {
     cJSON *session, *found = NULL, *sessions = read_sessions();
     cJSON_ArrayForEach(session, sessions) {
         const char *token = member_string(session, "token");
-        if (token != NULL && token_is_sound((struct bytes){token, strlen(token)}) && is_for(session, client)) {
-            found = cJSON_DetachItemViaPointer(sessions, session);
+        if (token == NULL || !token_is_sound((struct bytes){token, strlen(token)}))
+            continue;
+        if (is_for(session, client)) {
+            found = session;
             break;
         }
+        if (found == NULL && is_of_context(session, context))
+            found = session;
     }
+    found = cJSON_DetachItemViaPointer(sessions, found); /* accepts NULL */
     cJSON_Delete(sessions);
     return found;
+}
+
+bool session_file_has_any(void)
+{
+    cJSON *sessions = read_sessions();
+    const bool has_any = cJSON_GetArraySize(sessions) > 0;
+    cJSON_Delete(sessions);
+    return has_any;
 }
 
 /* --- changes --- */

@@ -116,14 +116,20 @@ void token_of_installation(struct buffer *ret, uid_t *ret_owner)
     buffer_deinit(&text);
 }
 
-const char *token_of_installation_hint(bool was_sent)
+const char *token_of_installation_hint(const struct response *response)
 {
-    static char hint[FILE_PATH_SIZE + 200];
+    static char hint[2 * FILE_PATH_SIZE + 200];
+    const bool was_sent = response->is_told_for_owner;
     const char *installed = path_of_installation();
     if (!was_sent && access(installed, F_OK) != 0)
         return NULL;
     if (was_sent)
         (void)snprintf(hint, sizeof hint, "that was the token of %s; name another with --token-file", installed);
+    else if (response->is_not_of_owner)
+        (void)snprintf(hint, sizeof hint,
+                       "that of %s was not sent, because the server is on another machine; if it belongs to the same "
+                       "cluster, add --token-file %s",
+                       installed, installed);
     else if (access(installed, R_OK) == 0)
         (void)snprintf(hint, sizeof hint,
                        "that of %s was not sent, because a program of another user than chronos listens there; is the "

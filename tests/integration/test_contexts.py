@@ -2,10 +2,13 @@
 # ctest: once
 import json
 import socket
+import ssl
+import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
-from ctl import NOT_FOUND, USAGE, CtlCase
-from harness import Receiver
+from ctl import NOT_FOUND, REFUSED, USAGE, CtlCase
+from harness import DEADLINE_S, Receiver
 
 
 class Contexts(CtlCase):
@@ -68,6 +71,58 @@ class Contexts(CtlCase):
             self.run_in("job", "list", variables={"CHRONOS_TOKEN": "chr_" + "6" * 64})
             sent = [headers.get("Authorization") for _, _, headers, _ in receiver.received]
         self.assertEqual(sent, [None, None, f"Bearer {self.token}", "Bearer chr_" + "6" * 64])
+
+    def test_which_servers_get_a_token_or_a_session(self):
+        def refuse(path, nth):
+            return 401, {"Content-Type": "application/problem+json"}, b'{"detail": "who are you?"}'
+        with Receiver(refuse) as first, Receiver(refuse) as second, Receiver(refuse) as other:
+            def ask(receiver, *words, **variables):
+                err = self.run_in(*words, "job", "list", variables=variables, code=REFUSED)[1]
+                return receiver.received[-1][2].get("Authorization"), err
+            session = "chr_" + "7" * 64
+            (self.folder / "sessions.json").write_text(json.dumps([{"servers": [f"http://{first.address}"], "token": session}]))
+            sent, err = ask(second, "--server", second.address)
+            self.assertIsNone(sent)
+            self.assertIn(f"you signed in at other servers; sign in here with chronosctl login --server http://{second.address}\n", err)
+            for more, token in ((", token_file: one.token", self.token), ("", session)):
+                self.write(f"contexts: {{one: {{server: ['{first.address}', '{second.address}']{more}}}}}\n")
+                self.run_in("context", "use", "one")
+                for sent, err in (ask(first), ask(second, "--server", f"http://{second.address}/"), ask(second, CHRONOSCTL_SERVER=second.address),
+                                  ask(other, "--context", "one", "--server", other.address)):
+                    self.assertEqual(sent, f"Bearer {token}")
+                    self.assertNotIn("not sent", err)
+                for sent, err in (ask(other, "--server", other.address), ask(other, CHRONOSCTL_SERVER=other.address),
+                                  ask(other, "--server", f"{other.address},{first.address}")):
+                    self.assertIsNone(sent)
+                    self.assertIn(f"not one of its servers; to send them, add --context one --server http://{other.address}\n", err)
+            self.assertEqual(ask(other, "--server", other.address, "--token-file", str(self.folder / "one.token"))[0], f"Bearer {self.token}")
+            self.assertRegex(self.run_in("--server", second.address, "context", "list")[0], "yes +one")
+            self.assertIn("wins against", self.run_in("--server", other.address, "context", "list")[1])
+
+    def test_which_servers_get_the_certificate(self):
+        certificate = self.folder / "both.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=ann", "-addext",
+                        "subjectAltName=IP:127.0.0.1", "-keyout", certificate, "-out", certificate], check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(certificate)
+        tls.load_verify_locations(certificate)
+        tls.verify_mode = ssl.CERT_OPTIONAL
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        listener.settimeout(DEADLINE_S)
+        url = f"https://127.0.0.1:{listener.getsockname()[1]}"
+
+        def gets_certificate():
+            with tls.wrap_socket(listener.accept()[0], server_side=True) as connection:
+                connection.recv(65536)
+                connection.sendall(b"HTTP/1.1 401 No\r\nContent-Length: 0\r\n\r\n")
+                return connection.getpeercert() is not None
+        self.run_in("context", "use", "one")
+        for own, words, expected in ((url, [], True), (self.closed[0], [], False), (self.closed[0], ["--context", "one"], True)):
+            with self.subTest(own=own, words=words), ThreadPoolExecutor() as pool:
+                self.write(f"contexts: {{one: {{server: ['{self.closed[1]}', '{own}'], cert_file: both.pem}}}}\n")
+                got = pool.submit(gets_certificate)
+                err = self.run_in(*words, "--server", url, "--ca-file", str(certificate), "job", "list", code=REFUSED)[1]
+                self.assertEqual((got.result(), "were not sent" in err), (expected, not expected))
 
     def test_a_file_that_is_missing(self):
         for key in ("ca_file", "cert_file", "token_file"):
