@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/limits.h"
 #include "ctl/when.h"
 
 enum { TEXT_SIZE = 64 };
@@ -24,6 +25,11 @@ static enum status append(cJSON *calendar, const char *list_name, cJSON *entry, 
     if (!cJSON_IsArray(list)) {
         cJSON_DeleteItemFromObjectCaseSensitive(calendar, list_name);
         list = cJSON_AddArrayToObject(calendar, list_name);
+    }
+    if (cJSON_GetArraySize(list) > CALENDAR_DAYS_MAX) { /* bounds the search below */
+        cJSON_Delete(entry);
+        return error_set(err, STATUS_TOO_LARGE, "a calendar has at most %d days, %d weekly windows and %d periods",
+                         CALENDAR_DAYS_MAX, CALENDAR_WEEKLY_MAX, CALENDAR_PERIODS_MAX);
     }
     cJSON_ArrayForEach(present, list) {
         if (!cJSON_Compare(present, entry, true))

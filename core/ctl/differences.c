@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/json.h"
+#include "base/json_members.h"
 #include "ctl/show.h"
 
 enum { FIELD_SIZE = 256 };
@@ -40,7 +41,7 @@ bool differences_add_one(cJSON *changes, const char *field, const cJSON *from, c
 bool differences_add(cJSON *changes, const char *field, const cJSON *from, const cJSON *to)
 {
     const cJSON *member;
-    if (from != NULL && to != NULL && cJSON_Compare(from, to, true))
+    if (from != NULL && to != NULL && json_equal(from, to))
         return true;
     if (!cJSON_IsObject(from) || !cJSON_IsObject(to))
         return differences_add_one(changes, field, from, to);

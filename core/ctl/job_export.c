@@ -325,10 +325,10 @@ static int verify(const struct buffer *text, const char *label, int count)
     if (status == STATUS_OK)
         status = manifest_add(&manifest, text->data, text->size, label, &err);
     if (status == STATUS_TOO_LARGE)
-        complain(NULL,
-                 "the jobs are more than job import reads from one file (%d MiB); export in parts: --name PREFIX, "
-                 "--tag",
-                 YAML_FILE_SIZE_MAX >> 20);
+        complain(
+            NULL,
+            "the jobs are more than job import reads from one file (%d MiB, %d jobs, %d values in YAML); export in parts: --name PREFIX, --tag",
+            YAML_FILE_SIZE_MAX >> 20, MANIFEST_JOBS_MAX, YAML_FILE_NODES_MAX);
     else if (status != STATUS_OK)
         complain(NULL, "the export cannot be read back: %s", err.message);
     else if (manifest.count != (size_t)count)

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/json_members.h"
 #include "base/secret_reference.h"
 
 /* The server shows this instead of a secret. */
@@ -33,7 +34,7 @@ bool job_is_equal(cJSON *wanted, cJSON *present)
 {
     job_strip(wanted);
     job_strip(present);
-    return cJSON_Compare(wanted, present, true);
+    return json_equal(wanted, present);
 }
 
 /* A mask follows "=", ":" or "://", perhaps in quotes; elsewhere stars are normal text. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "ctl/json_size.h"
 #include "ctl/yaml_to_json.h"
 
 static bool is_blank(const char *text, size_t size)
@@ -22,17 +23,12 @@ static size_t line_size(const char *text, size_t size)
 
 bool json_lines_detect(const char *text, size_t size)
 {
-    struct error err;
-    cJSON *json;
     size_t at = 0, line = line_size(text, size);
     while (is_blank(text + at, line) && at + line < size) {
         at += line + 1;
         line = line_size(text + at, size - at);
     }
-    if (is_blank(text + at + line, size - at - line) || json_parse(text + at, line, &json, &err) != STATUS_OK)
-        return false;
-    cJSON_Delete(json);
-    return true;
+    return !is_blank(text + at + line, size - at - line) && json_size_of_text(text + at, line).is_closed;
 }
 
 static enum status add_line(cJSON *lines, const char *at, size_t size, uint32_t line, const char *label,

@@ -13,12 +13,14 @@
 #include "base/map.h"
 #include "base/scalar.h"
 #include "base/text_encoding.h"
+#include "ctl/json_arena.h"
 #include "ctl/json_lines.h"
+#include "ctl/json_size.h"
 #include "ctl/show.h"
 #include "ctl/yaml_to_json.h"
 #include "yaml/read.h"
 
-enum { READ_SIZE = 64 * 1024 };
+enum { READ_SIZE = 64 * 1024, ARENA_VALUES_MIN = 100000 };
 
 static enum status no_memory(struct error *err)
 {
@@ -33,6 +35,16 @@ static void place_of(const char *file, const cJSON *value, char *out, size_t out
         (void)snprintf(out, out_size, "%s:%u", file, line);
     else
         (void)snprintf(out, out_size, "%s", file);
+}
+
+/* NULL: out of memory. */
+static char *make_label(const char *place, enum kind kind, const char *name)
+{
+    char label[MANIFEST_LABEL_SIZE];
+    if (name == NULL)
+        return strdup(place);
+    (void)snprintf(label, sizeof label, "%s: %s \"%.128s\"", place, kinds[kind].noun, name);
+    return strdup(label);
 }
 
 static enum status add_item(struct manifest *manifest, enum kind kind, const char *file, cJSON *json, struct error *err)
@@ -50,6 +62,9 @@ static enum status add_item(struct manifest *manifest, enum kind kind, const cha
                          kind == KIND_JOB ? ", schedule: ..." : "", cJSON_IsArray(json) ? "a list" : "a single value");
     if (manifest->count == MANIFEST_JOBS_MAX)
         return error_set(err, STATUS_TOO_LARGE, "%s: more than %d jobs", place, MANIFEST_JOBS_MAX);
+    if (json_weight_of(json).values > MANIFEST_ITEM_VALUES_MAX)
+        return error_set(err, STATUS_TOO_LARGE, "%s: a %s has more than %d values", place, kinds[kind].noun,
+                         MANIFEST_ITEM_VALUES_MAX);
     if ((manifest->count & (manifest->count - 1)) == 0) { /* doubles the array */
         size_t capacity = manifest->count > 0 ? manifest->count * 2 : 1;
         struct manifest_item *items = realloc(manifest->items, capacity * sizeof *items);
@@ -57,12 +72,11 @@ static enum status add_item(struct manifest *manifest, enum kind kind, const cha
             return no_memory(err);
         manifest->items = items;
     }
-    struct manifest_item *item = &manifest->items[manifest->count++];
-    *item = (struct manifest_item){.kind = kind, .json = json, .file = file};
-    if (name != NULL)
-        (void)snprintf(item->label, sizeof item->label, "%s: %s \"%.128s\"", place, kinds[kind].noun, name);
-    else
-        (void)snprintf(item->label, sizeof item->label, "%s", place);
+    char *label = make_label(place, kind, name);
+    if (label == NULL)
+        return no_memory(err);
+    manifest->items[manifest->count++] =
+        (struct manifest_item){.kind = kind, .json = json, .file = file, .label = label};
     return STATUS_OK;
 }
 
@@ -174,12 +188,34 @@ static enum status parse_json(const char *text, size_t size, const char *label, 
     return no_memory(err);
 }
 
-static enum status parse_text(const char *text, size_t size, const char *label, cJSON **ret, struct error *err)
+/* A large tree gets an arena, which manifest_deinit frees. */
+static enum status parse_bounded_json(struct manifest *manifest, const char *text, size_t size, const char *label,
+                                      cJSON **ret, struct error *err)
+{
+    const struct json_size found = json_size_of_text(text, size);
+    if (found.values > MANIFEST_JSON_VALUES_MAX)
+        return error_set(err, STATUS_TOO_LARGE, "%s: more than %d values in one file; split it, -f takes several",
+                         label, MANIFEST_JSON_VALUES_MAX);
+    if (found.members > JSON_MEMBERS_MAX)
+        return error_set(err, STATUS_TOO_LARGE, "%s: an object has at most %d members", label, JSON_MEMBERS_MAX);
+    if (found.values < ARENA_VALUES_MIN)
+        return parse_json(text, size, label, ret, err);
+    struct json_arena *arena = json_arena_begin(manifest->arena, found.values, size);
+    if (arena == NULL)
+        return no_memory(err);
+    const enum status status = parse_json(text, size, label, ret, err);
+    json_arena_end();
+    manifest->arena = status == STATUS_OK ? arena : json_arena_free(arena);
+    return status;
+}
+
+static enum status parse_text(struct manifest *manifest, const char *text, size_t size, const char *label, cJSON **ret,
+                              struct error *err)
 {
     if (!looks_like_json(text, size, label))
         return yaml_to_json(text, size, label, ret, err);
-    enum status status = parse_json(text, size, label, ret, err);
-    if (status != STATUS_MALFORMED || ends_in(label, ".json") || is_lines_name(label))
+    enum status status = parse_bounded_json(manifest, text, size, label, ret, err);
+    if (status == STATUS_OK || status == STATUS_NO_MEMORY || ends_in(label, ".json") || is_lines_name(label))
         return status;
     struct error of_json = *err; /* YAML's flow style also begins with a brace */
     return yaml_to_json(text, size, label, ret, err) == STATUS_OK ? STATUS_OK : (*err = of_json, status);
@@ -194,7 +230,7 @@ enum status manifest_add(struct manifest *manifest, const char *text, size_t siz
         return error_set(err, STATUS_MALFORMED, "%s: this is UTF-16; save the file as UTF-8", label);
     if (manifest->files == NULL && (manifest->files = cJSON_CreateArray()) == NULL)
         return no_memory(err);
-    enum status status = parse_text(content.data, content.size, label, &documents, err);
+    enum status status = parse_text(manifest, content.data, content.size, label, &documents, err);
     if (status != STATUS_OK)
         return status;
     if (!cJSON_AddItemToArray(manifest->files, documents)) {
@@ -219,9 +255,7 @@ static enum status read_input(struct buffer *out, struct error *err)
     for (;;) {
         char *at = buffer_reserve(out, READ_SIZE);
         if (at == NULL)
-            return out->failed == STATUS_NO_MEMORY
-                       ? no_memory(err)
-                       : error_set(err, out->failed, "standard input: larger than %d MiB", YAML_FILE_SIZE_MAX >> 20);
+            return out->failed == STATUS_NO_MEMORY ? no_memory(err) : out->failed;
         ssize_t got = read(STDIN_FILENO, at, READ_SIZE);
         if (got < 0 && errno == EINTR)
             continue;
@@ -245,6 +279,9 @@ static enum status add_file(struct manifest *manifest, const char *file, struct 
     manifest->input = is_input ? file : manifest->input;
     buffer_init(&text, YAML_FILE_SIZE_MAX + READ_SIZE);
     enum status status = is_input ? read_input(&text, err) : file_read(file, &text, err);
+    if (status == STATUS_TOO_LARGE)
+        (void)error_set(err, status, "%s: larger than %d MiB", is_input ? "standard input" : file,
+                        YAML_FILE_SIZE_MAX >> 20);
     if (status == STATUS_OK)
         status = manifest_add(manifest, text.data, text.size, is_input ? "standard input" : file, err);
     buffer_deinit(&text);
@@ -326,6 +363,10 @@ void manifest_deinit(struct manifest *manifest)
     for (int kind = 0; kind < KIND_IN_FILES; kind++)
         map_deinit(&manifest->names[kind]);
     cJSON_Delete(manifest->files);
+    while (manifest->arena != NULL)
+        manifest->arena = json_arena_free(manifest->arena);
+    for (size_t i = 0; i < manifest->count; i++)
+        free(manifest->items[i].label);
     free(manifest->items);
     *manifest = (struct manifest){.files = NULL};
 }

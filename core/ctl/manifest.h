@@ -12,13 +12,19 @@
 #include "ctl/arguments.h"
 #include "ctl/kinds.h"
 
-enum { MANIFEST_JOBS_MAX = 100000, MANIFEST_LABEL_SIZE = 512 };
+enum {
+    MANIFEST_JOBS_MAX = 100000,
+    MANIFEST_NAMES_MAX = 2 * MANIFEST_JOBS_MAX, /* jobs of the files, and other jobs that they depend on */
+    MANIFEST_JSON_VALUES_MAX = 1500000,         /* of a file: bounds its tree at about 110 MB */
+    MANIFEST_ITEM_VALUES_MAX = 131072,          /* more do not fit into JOB_DOCUMENT_MAX */
+    MANIFEST_LABEL_SIZE = 512,
+};
 
 struct manifest_item {
     enum kind kind;
-    const cJSON *json;               /* borrowed from the manifest's documents */
-    const char *file;                /* the file's name; borrowed from the caller of manifest_add */
-    char label[MANIFEST_LABEL_SIZE]; /* `jobs.yaml:12: job "x"`, for messages */
+    const cJSON *json; /* borrowed from the manifest's documents */
+    const char *file;  /* the file's name; borrowed from the caller of manifest_add */
+    char *label;       /* `jobs.yaml:12: job "x"`, for messages */
     /* The server does not have it yet, so it refuses a reference to it. The caller sets this during a dry run. */
     bool is_coming;
     bool is_changing; /* the same if the server has another version of it */
@@ -28,6 +34,7 @@ struct manifest_item {
 struct manifest {
     enum kind plain; /* the kind of objects that stand in no list with a name; `{.plain = KIND_JOB}` is an empty one */
     cJSON *files;    /* a list of lists of documents */
+    struct json_arena *arena; /* the memory of large JSON files; NULL: none */
     struct manifest_item *items;
     size_t count;
     struct map names[KIND_IN_FILES]; /* name: item; filled by manifest_read with `names` */
@@ -54,7 +61,7 @@ must_use enum status manifest_add(struct manifest *manifest, const char *text, s
 /* Returns a job that stands in no file, which the caller frees; NULL: there is none. */
 typedef cJSON *(*manifest_lookup)(void *arg, const char *name);
 /* Puts each item after those that it refers to, also through the jobs of `lookup` (may be NULL). Needs `names`.
- * NO_MEMORY. */
+ * TOO_LARGE, NO_MEMORY. */
 must_use enum status manifest_sort(struct manifest *manifest, manifest_lookup lookup, void *arg, struct error *err);
 
 /* References that the server cannot judge in a dry run. */

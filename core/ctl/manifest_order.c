@@ -32,12 +32,17 @@ static bool define(struct job_graph *graph, const char *name, const cJSON *job)
     return job_graph_define(graph, name, cJSON_GetObjectItemCaseSensitive(job, "depends_on")) != NULL;
 }
 
-static bool build_graph(const struct manifest *manifest, manifest_lookup lookup, void *arg, struct job_graph *graph)
+static enum status build_graph(const struct manifest *manifest, manifest_lookup lookup, void *arg,
+                               struct job_graph *graph, struct error *err)
 {
     bool done = true;
-    for (size_t i = 0; i < manifest->count && done; i++)
-        if (manifest->items[i].kind == KIND_JOB)
-            done = define(graph, member_string(manifest->items[i].json, "name"), manifest->items[i].json);
+    for (size_t i = 0; i < manifest->count && done; i++) {
+        const struct manifest_item *item = &manifest->items[i];
+        done = item->kind != KIND_JOB || define(graph, member_string(item->json, "name"), item->json);
+        if (graph->names.count > MANIFEST_NAMES_MAX)
+            return error_set(err, STATUS_TOO_LARGE, "%s: with depends_on, the files name more than %d jobs",
+                             item->label, MANIFEST_NAMES_MAX);
+    }
     for (const struct job_node *node = graph->first; node != NULL && lookup != NULL && done; node = node->next) {
         if (node->is_defined)
             continue;
@@ -45,7 +50,7 @@ static bool build_graph(const struct manifest *manifest, manifest_lookup lookup,
         done = define(graph, node->name, job);
         cJSON_Delete(job);
     }
-    return done;
+    return done ? STATUS_OK : no_memory(err);
 }
 
 /* A cycle is left to the server, which names its path. */
@@ -69,13 +74,13 @@ enum status manifest_sort(struct manifest *manifest, manifest_lookup lookup, voi
     struct manifest_item *sorted = calloc(manifest->count + 1, sizeof *sorted);
     struct job_graph graph;
     job_graph_init(&graph);
-    const bool done = sorted != NULL && build_graph(manifest, lookup, arg, &graph);
-    if (done)
+    const enum status status = sorted != NULL ? build_graph(manifest, lookup, arg, &graph, err) : no_memory(err);
+    if (sorted != NULL && status == STATUS_OK)
         copy_sorted(manifest, &graph, sorted);
     job_graph_deinit(&graph);
-    if (!done) {
+    if (status != STATUS_OK) {
         free(sorted);
-        return no_memory(err);
+        return status;
     }
     free(manifest->items);
     manifest->items = sorted;

@@ -180,10 +180,8 @@ struct path {
 };
 
 /* Gets the next absolute path; reads "~ann" as a directory in /home. False at the end. */
-static bool next_path(const char *command, const char *home, const char **at, struct path *ret)
+static bool next_path(const char *command, bool is_list, const char *home, const char **at, struct path *ret)
 {
-    /* PATH=/a:/b is a list, but in a command "host:/path" is on another machine. */
-    const bool is_list = strchr(command, ' ') == NULL;
     for (; **at != '\0'; (*at)++) {
         char before = *at > command ? (*at)[-1] : ' ';
         bool tilde = **at == '~' && strchr(" \t=\"", before) != NULL;
@@ -194,7 +192,8 @@ static bool next_path(const char *command, const char *home, const char **at, st
         while (is_path_character((*at)[size]))
             size++;
         const char *front = !tilde ? "" : size == 1 || (*at)[1] == '/' ? home : "/home/";
-        (void)snprintf(ret->text, sizeof ret->text, "%s%.*s", front, (int)(size - tilde), *at + tilde);
+        (void)snprintf(ret->text, sizeof ret->text, "%.*s%.*s", SHOWN_PATH_SIZE - 1, front, (int)(size - tilde),
+                       *at + tilde);
         ret->at = *at;
         ret->size = size;
         *at += size;
@@ -227,7 +226,9 @@ void command_append_sandbox(const char *command, const char *home, struct buffer
     };
     struct path path;
     bool said[SANDBOX_HIDDEN + 1] = {false};
-    for (const char *at = command; next_path(command, home, &at, &path);) {
+    /* PATH=/a:/b is a list, but in a command "host:/path" is on another machine. */
+    const bool is_list = strchr(command, ' ') == NULL;
+    for (const char *at = command; next_path(command, is_list, home, &at, &path);) {
         enum sandbox_access access = sandbox_access(path.text);
         if (said[access] || access == SANDBOX_WRITABLE ||
             (access == SANDBOX_READ_ONLY && !is_written(command, path.at)))

@@ -5,7 +5,7 @@
 #include "base/secret_reference.h"
 #include "ctl/show.h"
 
-enum { TEXT_MAX = 1 << 20 };
+enum { TEXT_MAX = MIGRATE_READ_BYTES_MAX, REFERENCE_MAX = 258 /* bytes of "$(NAME)" */ };
 
 static const cJSON *member(const cJSON *object, const char *name)
 {
@@ -33,12 +33,12 @@ static void escape_literal(struct expansion *to)
 }
 
 /* Writes the replacement for a name that the container defines; false for others, which stay unchanged. */
-typedef bool replace(const cJSON *env, const char *name, struct expansion *to);
+typedef bool replace(const struct object_index *env, const char *name, struct expansion *to);
 
 /* The value comes from the job, so its secret references must keep their meaning. */
-static bool replace_by_value(const cJSON *env, const char *name, struct expansion *to)
+static bool replace_by_value(const struct object_index *env, const char *name, struct expansion *to)
 {
-    const char *value = member_string(env, name), *at = value != NULL ? value : "";
+    const char *value = cJSON_GetStringValue(object_index_get(env, name)), *at = value != NULL ? value : "";
     for (struct secret_piece piece; (piece = secret_next(&at)).kind != SECRET_END;) {
         if (piece.kind == SECRET_LITERAL) {
             buffer_append(&to->text, piece.text, piece.size);
@@ -51,9 +51,9 @@ static bool replace_by_value(const cJSON *env, const char *name, struct expansio
     return value != NULL;
 }
 
-static bool replace_by_variable(const cJSON *env, const char *name, struct expansion *to)
+static bool replace_by_variable(const struct object_index *env, const char *name, struct expansion *to)
 {
-    bool known = member(env, name) != NULL;
+    bool known = object_index_get(env, name) != NULL;
     if (known)
         buffer_appendf(&to->text, "${%s}", name);
     return known;
@@ -62,17 +62,17 @@ static bool replace_by_variable(const cJSON *env, const char *name, struct expan
 /* The size of "$(NAME)" at the beginning; 0 for other text. */
 static size_t reference_size(const char *text)
 {
-    const char *end = text[0] == '$' && text[1] == '(' ? strchr(text, ')') : NULL;
+    const char *end = text[0] == '$' && text[1] == '(' ? memchr(text, ')', strnlen(text, REFERENCE_MAX)) : NULL;
     return end != NULL ? (size_t)(end - text + 1) : 0;
 }
 
 /* "$$" becomes "$". */
-static void expand(const char *text, const cJSON *env, replace *by, struct expansion *to)
+static void expand(const char *text, const struct object_index *env, replace *by, struct expansion *to)
 {
-    while (*text != '\0') {
-        char name[256];
+    while (*text != '\0' && to->text.failed == STATUS_OK) {
+        char name[REFERENCE_MAX];
         size_t size = reference_size(text);
-        if (size > 3 && size - 3 < sizeof name) {
+        if (size > 3) {
             memcpy(name, text + 2, size - 3);
             name[size - 3] = '\0';
             if (!by(env, name, to))
@@ -87,14 +87,13 @@ static void expand(const char *text, const cJSON *env, replace *by, struct expan
 
 /* --- env --- */
 
-static void add_text(cJSON *object, const char *name, const struct buffer *text)
+static void add_text(struct object_index *env, const char *name, const struct buffer *text)
 {
-    cJSON_DeleteItemFromObjectCaseSensitive(object, name);
-    (void)cJSON_AddStringToObject(object, name, text->data != NULL ? text->data : "");
+    (void)object_index_put(env, name, cJSON_CreateString(text->data != NULL ? text->data : ""));
 }
 
 /* Reads secretKeyRef: {name: web, key: password}. */
-static bool add_reference(cJSON *env, const char *name, const cJSON *from, struct buffer *remarks)
+static bool add_reference(struct object_index *env, const char *name, const cJSON *from, struct buffer *remarks)
 {
     const cJSON *secret = member(from, "secretKeyRef"), *map = member(from, "configMapKeyRef"),
                 *source = secret != NULL ? secret : map;
@@ -111,12 +110,13 @@ static bool add_reference(cJSON *env, const char *name, const cJSON *from, struc
     return true;
 }
 
-static void add_variable(cJSON *env, const cJSON *entry, struct buffer *remarks)
+static void add_variable(struct migration *migration, struct object_index *env, const cJSON *entry,
+                         struct buffer *remarks)
 {
     const char *name = member_string(entry, "name"), *text = member_string(entry, "value");
     const cJSON *from = member(entry, "valueFrom");
     struct expansion value = {.escaped = 0};
-    if (name == NULL)
+    if (name == NULL || migration->failed != STATUS_OK)
         return;
     if (from != NULL && !add_reference(env, name, from, remarks))
         buffer_appendf(remarks, "\n%s is left out: only Kubernetes knows its value", name);
@@ -125,7 +125,9 @@ static void add_variable(cJSON *env, const cJSON *entry, struct buffer *remarks)
     buffer_init(&value.text, TEXT_MAX);
     expand(text != NULL ? text : "", env, replace_by_value, &value);
     escape_literal(&value);
-    add_text(env, name, &value.text);
+    /* Each variable can double the one before it. */
+    if (migration_spend(migration, MIGRATE_READ_BYTES, value.text.failed == STATUS_OK ? value.text.size : TEXT_MAX + 1))
+        add_text(env, name, &value.text);
     buffer_deinit(&value.text);
 }
 
@@ -140,15 +142,18 @@ static void add_sources(const cJSON *sources, struct buffer *remarks)
     }
 }
 
-void container_add_environment(const cJSON *container, cJSON *job, struct buffer *remarks)
+void container_add_environment(struct migration *migration, const cJSON *container, cJSON *job,
+                               struct object_index *ret, struct buffer *remarks)
 {
     const cJSON *entry;
-    cJSON *env = cJSON_AddObjectToObject(job, "env");
+    *ret = (struct object_index){.object = cJSON_AddObjectToObject(job, "env")};
     add_sources(member(container, "envFrom"), remarks);
     cJSON_ArrayForEach(entry, member(container, "env"))
-        add_variable(env, entry, remarks);
-    if (env != NULL && env->child == NULL)
-        cJSON_DeleteItemFromObjectCaseSensitive(job, "env");
+        add_variable(migration, ret, entry, remarks);
+    if (ret->count > 0)
+        return;
+    cJSON_DeleteItemFromObjectCaseSensitive(job, "env");
+    ret->object = NULL;
 }
 
 /* --- command --- */
@@ -169,31 +174,35 @@ static bool is_plain(const char *text)
 }
 
 /* Appends one word of a command line, with everything except variables in '...'. */
-static void append_word(struct buffer *out, const char *word, const cJSON *env)
+static void append_word(struct buffer *out, const char *word, const struct object_index *env)
 {
     if (is_plain(word)) {
         buffer_append_string(out, word);
         return;
     }
     buffer_append_char(out, '\'');
+    struct expansion expanded = {.escaped = 0};
+    struct buffer *one = &expanded.text;
+    buffer_init(one, TEXT_MAX);
     while (*word != '\0') {
-        struct expansion piece_of_word = {.escaped = 0};
-        struct buffer *one = &piece_of_word.text;
-        size_t size = reference_size(word), literal = size > 0 ? size : word[0] == '$' && word[1] == '$' ? 2 : 1;
-        char piece[256];
-        buffer_init(one, TEXT_MAX);
-        if (literal < sizeof piece) {
-            memcpy(piece, word, literal);
-            piece[literal] = '\0';
-            expand(piece, env, replace_by_variable, &piece_of_word);
+        char piece[REFERENCE_MAX + 1];
+        size_t size = reference_size(word);
+        if (size == 0) {
+            word += word[0] == '$' && word[1] == '$';
+            append_quoted(out, word++, 1);
+            continue;
         }
+        memcpy(piece, word, size);
+        piece[size] = '\0';
+        buffer_clear(one);
+        expand(piece, env, replace_by_variable, &expanded);
         if (one->size > 2 && one->data[0] == '$' && one->data[1] == '{')
             buffer_appendf(out, "'\"%s\"'", one->data);
         else
             append_quoted(out, one->data, one->size);
-        buffer_deinit(one);
-        word += literal;
+        word += size;
     }
+    buffer_deinit(one);
     buffer_append_char(out, '\'');
 }
 
@@ -204,7 +213,7 @@ static const char *text_at(const cJSON *list, int index)
 }
 
 /* Converts [/bin/bash, -c, TEXT] to TEXT for that shell. */
-static bool append_script(const cJSON *words, const cJSON *env, struct buffer *out)
+static bool append_script(const cJSON *words, const struct object_index *env, struct buffer *out)
 {
     const char *program = text_at(words, 0), *slash = strrchr(program, '/'),
                *name = slash != NULL ? slash + 1 : program;
@@ -221,9 +230,9 @@ static bool append_script(const cJSON *words, const cJSON *env, struct buffer *o
     return true;
 }
 
-bool container_append_command(const cJSON *container, const cJSON *job, struct buffer *out)
+bool container_append_command(const cJSON *container, const struct object_index *env, struct buffer *out)
 {
-    const cJSON *command = member(container, "command"), *env = member(job, "env"), *word;
+    const cJSON *command = member(container, "command"), *word;
     if (!cJSON_IsArray(command) || command->child == NULL)
         return false;
     cJSON *words = cJSON_Duplicate(command, true);

@@ -9,20 +9,24 @@
 #include "ctl/migrate_cron_fields.h"
 #include "ctl/migrate_crontab_lines.h"
 #include "ctl/migrate_crontab_users.h"
+#include "ctl/object_index.h"
 #include "ctl/show.h"
 
-enum { TEXT_MAX = 1 << 20, CRON_COMMAND_MAX = 998 };
+enum { TEXT_MAX = MIGRATE_TEXT_MAX, CRON_COMMAND_MAX = 998 };
 
 struct crontab {
     struct migration *migration;
     const struct crontab_options *options;
     bool system, mailed;
-    bool refused;           /* the warning that Debian's cron refuses the file was given */
-    const char *owner;      /* for a file without users in its lines; NULL: unknown */
-    cJSON *variables;       /* the variables that apply to the current line */
-    struct buffer comments; /* the user's comments directly above the line */
-    struct buffer users;    /* users of the jobs, separated by ", " */
-    unsigned line;
+    bool refused;                  /* the warning that Debian's cron refuses the file was given */
+    const char *owner;             /* for a file without users in its lines; NULL: unknown */
+    struct object_index variables; /* those that apply to the current line */
+    bool has_zone;                 /* CRON_TZ names a known one */
+    struct buffer comments;        /* the user's comments directly above the line */
+    struct object_index homes;     /* the home directory of each user that was looked up */
+    struct buffer users;           /* users of the jobs, separated by ", " */
+    struct object_index noted;     /* the same users */
+    unsigned line, lookups;
 };
 
 /* The content of one line. */
@@ -40,12 +44,18 @@ static bool is_blank(char c)
 
 static const char *variable(const struct crontab *tab, const char *name)
 {
-    return member_string(tab->variables, name);
+    return cJSON_GetStringValue(object_index_get(&tab->variables, name));
 }
 
 static void add_text(struct crontab *tab, cJSON *object, const char *name, const char *value)
 {
     if (cJSON_AddStringToObject(object, name, value) == NULL)
+        tab->migration->failed = STATUS_NO_MEMORY;
+}
+
+static void put_text(struct crontab *tab, struct object_index *object, const char *name, const char *value)
+{
+    if (!object_index_put(object, name, cJSON_CreateString(value)))
         tab->migration->failed = STATUS_NO_MEMORY;
 }
 
@@ -83,13 +93,17 @@ static bool is_of_cron(const char *name)
 }
 
 /* The home directory of a user on this machine. */
-static const char *home_of(const struct crontab *tab, const char *user)
+static const char *home_of(struct crontab *tab, const char *user)
 {
     const char *home = variable(tab, "HOME");
     if (home != NULL && *home == '/')
         return home;
-    const struct passwd *known = user != NULL ? getpwnam(user) : NULL;
-    return known != NULL && known->pw_dir[0] == '/' ? known->pw_dir : "/home";
+    if (user != NULL && object_index_get(&tab->homes, user) == NULL && tab->homes.count < CRONTAB_LOOKUPS_MAX) {
+        const struct passwd *known = getpwnam(user);
+        put_text(tab, &tab->homes, user, known != NULL ? known->pw_dir : "");
+    }
+    home = user != NULL ? cJSON_GetStringValue(object_index_get(&tab->homes, user)) : NULL;
+    return home != NULL && *home == '/' ? home : "/home";
 }
 
 static void warn_of_paths(struct crontab *tab, struct migrated_job *job, const char *text, const char *user)
@@ -141,7 +155,7 @@ static void warn_of_variable(struct crontab *tab, const char *name, const char *
     if (strcmp(name, "MAILTO") == 0) {
         warn_of_mail(tab, value);
     } else if (strcmp(name, "CRON_TZ") == 0) {
-        if (*value != '\0' && !migration_has_zone(to, value))
+        if (*value != '\0' && !tab->has_zone)
             migration_warn(to, NULL, tab->line, "CRON_TZ: %s is not a known time zone; the jobs below use %s", value,
                            tab->options->timezone);
         else
@@ -168,8 +182,11 @@ static void set_variable(struct crontab *tab, const char *line, const char *name
         size--;
     if (line[size - 1] == '=')
         warn_of_refusal(tab, name);
-    cJSON_DeleteItemFromObjectCaseSensitive(tab->variables, name);
-    add_text(tab, tab->variables, name, value);
+    if (!migration_spend(tab->migration, MIGRATE_READ_VALUES, 2)) /* the name and the value */
+        return;
+    put_text(tab, &tab->variables, name, value);
+    if (strcmp(name, "CRON_TZ") == 0)
+        tab->has_zone = *value != '\0' && migration_has_zone(tab->migration, value);
     warn_of_variable(tab, name, value);
 }
 
@@ -190,8 +207,7 @@ static bool take_variable(struct crontab *tab, const char *line)
 
 static const char *zone_of(const struct crontab *tab)
 {
-    const char *zone = variable(tab, "CRON_TZ");
-    return zone != NULL && *zone != '\0' && migration_has_zone(tab->migration, zone) ? zone : tab->options->timezone;
+    return tab->has_zone ? variable(tab, "CRON_TZ") : tab->options->timezone;
 }
 
 static void add_command(struct crontab *tab, cJSON *json, const struct entry *entry)
@@ -210,13 +226,14 @@ static void add_command(struct crontab *tab, cJSON *json, const struct entry *en
 
 static void add_environment(struct crontab *tab, cJSON *json, const struct entry *entry)
 {
-    const char *home = variable(tab, "HOME");
+    const char *home = variable(tab, "HOME"), *command = entry->command.data != NULL ? entry->command.data : "";
     cJSON *env = NULL, *one;
+    if (!migration_has_room(tab->migration, MIGRATE_VALUES, 2 * tab->variables.count))
+        return;
     if (home != NULL && *home == '/')
         add_text(tab, json, "cwd", home);
-    cJSON_ArrayForEach(one, tab->variables) {
-        bool used = entry->command.data != NULL && strstr(entry->command.data, one->string) != NULL;
-        if (strcmp(one->string, "LOGNAME") == 0 || (is_of_cron(one->string) && !used) ||
+    cJSON_ArrayForEach(one, tab->variables.object) {
+        if (strcmp(one->string, "LOGNAME") == 0 || (is_of_cron(one->string) && strstr(command, one->string) == NULL) ||
             (strcmp(one->string, "SHELL") == 0 && strcmp(one->valuestring, "/bin/sh") == 0))
             continue;
         if (env == NULL)
@@ -300,7 +317,7 @@ static void warn_of_command(struct crontab *tab, struct migrated_job *job, const
                        "a \"\\\" at the end does not continue the line: cron reads the next line as a new entry");
     if (entry->command.size > CRON_COMMAND_MAX)
         migration_warn(to, job, tab->line, "Debian's cron refuses a command of more than %d bytes", CRON_COMMAND_MAX);
-    if (!tab->system && crontab_begins_with_user(command, variable(tab, "PATH")))
+    if (!tab->system && crontab_begins_with_user(command, variable(tab, "PATH"), &tab->lookups))
         migration_warn(
             to, job, tab->line,
             "\"%.*s\" is a user of this machine, not a program: cron cannot run this line in a user's crontab",
@@ -332,8 +349,7 @@ static void add_job(struct crontab *tab, struct entry *entry, const char *line, 
     buffer_deinit(&name);
     if (job == NULL)
         return;
-    buffer_append(&job->comments, tab->comments.data, tab->comments.size);
-    migration_comment(&job->comments, line, strlen(line));
+    migration_quote(tab->migration, job, &tab->comments, line);
     job->reading = entry->fields.reading;
     job->has_reading = !entry->fields.at_boot && !entry->not_cron;
     warn_of_schedule(tab, job, entry);
@@ -394,10 +410,9 @@ static const char *take_user(const struct crontab *tab, const char *at, struct e
 
 static void note_user(struct crontab *tab, const char *user)
 {
-    size_t size = strlen(user);
-    for (const char *at = tab->users.data; at != NULL && (at = strstr(at, user)) != NULL; at += size)
-        if ((at == tab->users.data || at[-1] == ' ') && (at[size] == ',' || at[size] == '\0'))
-            return;
+    if (object_index_get(&tab->noted, user) != NULL)
+        return;
+    put_text(tab, &tab->noted, user, "");
     buffer_appendf(&tab->users, "%s%s", tab->users.size > 0 ? ", " : "", user);
 }
 
@@ -516,7 +531,11 @@ static bool find_format(struct crontab *tab, const char *text, const char *end)
 
 void migrate_crontab(struct migration *migration, struct migrate_text *text, const struct crontab_options *options)
 {
-    struct crontab tab = {.migration = migration, .options = options, .variables = cJSON_CreateObject()};
+    struct crontab tab = {.migration = migration,
+                          .options = options,
+                          .variables.object = cJSON_CreateObject(),
+                          .homes.object = cJSON_CreateObject(),
+                          .noted.object = cJSON_CreateObject()};
     char nothing[1] = ""; /* the buffer of an empty text has no memory */
     char *at = text->text.size > 0 ? text->text.data : nothing, *end = at + text->text.size;
     buffer_init(&tab.comments, TEXT_MAX);
@@ -533,7 +552,11 @@ void migrate_crontab(struct migration *migration, struct migrate_text *text, con
     }
     if (migration->count > 0)
         warn_of_file(&tab);
-    cJSON_Delete(tab.variables);
+    struct object_index *const objects[] = {&tab.variables, &tab.homes, &tab.noted};
+    for (size_t i = 0; i < sizeof objects / sizeof *objects; i++) {
+        object_index_deinit(objects[i]);
+        cJSON_Delete(objects[i]->object);
+    }
     buffer_deinit(&tab.comments);
     buffer_deinit(&tab.users);
 }

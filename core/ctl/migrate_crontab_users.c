@@ -11,13 +11,14 @@
 #include "ctl/migrate_cron_fields.h"
 #include "ctl/migrate_crontab_lines.h"
 
-enum { USER_SIZE = 64, VALUE_MAX = 1 << 20 };
+enum { USER_SIZE = 64, VALUE_MAX = 1 << 20, FOLDERS_MAX = 32 /* of a PATH that are searched */ };
 
 /* Facts about the words that follow the schedules. */
 struct evidence {
     bool any, impossible;     /* impossible: one of them cannot be a user */
     bool root, user, program; /* user: one is a user here and no program; program: one is a program and no user */
     unsigned line;            /* a line whose word is both or neither */
+    unsigned lookups;
     char name[USER_SIZE];
     struct buffer path; /* PATH of the crontab */
 };
@@ -41,7 +42,7 @@ static bool may_be_user(const char *at, size_t size)
 
 static bool is_in_path(const char *name, const char *path)
 {
-    for (; path != NULL && *path != '\0'; path += strspn(path, ":")) {
+    for (int i = 0; path != NULL && *path != '\0' && i < FOLDERS_MAX; i++, path += strspn(path, ":")) {
         char file[FILE_PATH_SIZE];
         struct stat found;
         size_t size = strcspn(path, ":");
@@ -61,11 +62,11 @@ static bool is_program(const char *name, const char *path)
            is_in_path(name, "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
 }
 
-bool crontab_begins_with_user(const char *command, const char *path)
+bool crontab_begins_with_user(const char *command, const char *path, unsigned *lookups)
 {
     char name[USER_SIZE];
     size_t size = strcspn(command, " \t");
-    if (!may_be_user(command, size))
+    if (!may_be_user(command, size) || (*lookups)++ >= CRONTAB_LOOKUPS_MAX)
         return false;
     (void)snprintf(name, sizeof name, "%.*s", (int)size, command);
     return getpwnam(name) != NULL && !is_program(name, path);
@@ -83,8 +84,10 @@ static void judge(const char *at, unsigned line, struct evidence *evidence)
         return;
     }
     (void)snprintf(name, sizeof name, "%.*s", (int)size, at);
-    bool user = getpwnam(name) != NULL, program = is_program(name, evidence->path.data);
     evidence->root = evidence->root || strcmp(name, "root") == 0;
+    if (evidence->lookups++ >= CRONTAB_LOOKUPS_MAX)
+        return;
+    bool user = getpwnam(name) != NULL, program = is_program(name, evidence->path.data);
     evidence->user = evidence->user || (user && !program);
     evidence->program = evidence->program || (program && !user);
     if (user == program || evidence->line == 0) {
@@ -113,7 +116,8 @@ static struct evidence gather(const char *text, const char *end)
     struct evidence evidence = {.any = false};
     unsigned number = 1;
     buffer_init(&evidence.path, VALUE_MAX);
-    for (const char *line = text; line < end; line += strlen(line) + 1, number++) {
+    for (const char *line = text; line < end && !evidence.impossible && evidence.lookups <= MIGRATED_JOBS_MAX;
+         line += strlen(line) + 1, number++) {
         const char *at = line + strspn(line, " \t");
         if (*at == '\0' || *at == '#' || take_variable(at, &evidence))
             continue;

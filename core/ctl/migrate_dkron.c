@@ -7,19 +7,29 @@
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/secret_reference.h"
+#include "ctl/json_size.h"
 #include "ctl/migrate_dkron_text.h"
+#include "ctl/object_index.h"
 #include "ctl/show.h"
 
-enum { TEXT_MAX = 1 << 20, ATTEMPTS_LIMIT = 100, HTTP_SECONDS = 30, YEAR_SECONDS = 365 * 86400 };
+enum {
+    TEXT_MAX = MIGRATE_TEXT_MAX,
+    REMARKS_MAX = 1 << 20,
+    ATTEMPTS_LIMIT = 100,
+    HTTP_SECONDS = 30,
+    YEAR_SECONDS = 365 * 86400
+};
 static const int64_t timeout_max_ms = YEAR_SECONDS * INT64_C(1000);
 
 /* A job of the file, and the job of Chronos that it became. */
 struct entry {
     const cJSON *from;
     struct entry *parent;
+    struct entry *waiting; /* the dependent that is converted after this one */
+    const char *old_name;
     const char *name;     /* of the new job; NULL: it has not been converted, or was left out */
     const char *stranger; /* a parent that is not in the file */
-    bool is_done;
+    bool names_parent, is_entered;
 };
 
 struct conversion {
@@ -64,13 +74,27 @@ static bool is_one_of(const char *text, const char *const *words)
 }
 
 /* Text that Chronos could read as a reference to a secret stays text. */
-static void add_text(cJSON *to, const char *name, const char *text)
+static cJSON *literal_of(const char *text)
 {
     struct buffer escaped;
     buffer_init(&escaped, 2 * TEXT_MAX);
     secret_text_escape(&escaped, text);
-    (void)cJSON_AddStringToObject(to, name, escaped.data != NULL ? escaped.data : "");
+    cJSON *literal = cJSON_CreateString(escaped.data != NULL ? escaped.data : "");
     buffer_deinit(&escaped);
+    return literal;
+}
+
+static void add_text(cJSON *to, const char *name, const char *text)
+{
+    cJSON *literal = literal_of(text);
+    if (!cJSON_AddItemToObject(to, name, literal))
+        cJSON_Delete(literal);
+}
+
+/* Counts values that dkron has within one text. False: the migration has failed. */
+static bool spend_values(struct one *one, size_t count)
+{
+    return migration_spend(one->all->migration, MIGRATE_READ_VALUES, count);
 }
 
 static void add_duration(cJSON *to, const char *name, int64_t ms)
@@ -90,6 +114,16 @@ static void remark_unknown(struct one *one, const char *const *known)
 
 /* --- executor shell --- */
 
+/* Ignores quotes, so it is never too small. */
+static size_t count_words(const char *text)
+{
+    static const char blanks[] = " \t\r\n";
+    size_t count = 0;
+    for (; *(text += strspn(text, blanks)) != '\0'; text += strcspn(text, blanks))
+        count++;
+    return count;
+}
+
 static void add_command(struct one *one, cJSON *json)
 {
     const char *command = text_of(one->config, "command"), *shell = text_of(one->config, "shell"), *rest = "";
@@ -98,7 +132,7 @@ static void add_command(struct one *one, cJSON *json)
         one->refused = "it has no command";
     } else if (shell != NULL && is_one_of(shell, yes)) {
         add_text(json, "command", command);
-    } else {
+    } else if (spend_values(one, count_words(command))) {
         cJSON *words = command_words(command, &rest);
         one->refused = words == NULL ? "dkron cannot split its command into words" : NULL;
         (void)cJSON_AddStringToObject(json, "executor", "shell");
@@ -115,20 +149,20 @@ static void add_command(struct one *one, cJSON *json)
 static void add_environment(struct one *one, cJSON *json)
 {
     const char *at = text_of(one->config, "env");
-    cJSON *env = at != NULL ? cJSON_AddObjectToObject(json, "env") : NULL;
-    while (at != NULL && *at != '\0') {
+    struct object_index env = {.object = at != NULL ? cJSON_AddObjectToObject(json, "env") : NULL};
+    while (at != NULL && *at != '\0' && spend_values(one, 1)) {
         size_t size = strcspn(at, ",");
         char *name = strndup(at, size), *equals = name != NULL ? strchr(name, '=') : NULL;
         if (equals != NULL && equals != name) {
             *equals = '\0';
-            cJSON_DeleteItemFromObjectCaseSensitive(env, name);
-            add_text(env, name, equals + 1);
+            (void)object_index_put(&env, name, literal_of(equals + 1));
         } else if (size > 0) {
             buffer_appendf(&one->remarks, "\nleft out: \"%.*s\" of env, which has no \"=\"", (int)size, at);
         }
         free(name);
         at += size + (at[size] == ',');
     }
+    object_index_deinit(&env);
 }
 
 static void add_stdin(struct one *one, cJSON *json)
@@ -183,9 +217,10 @@ static void add_headers(struct one *one, cJSON *webhook)
 {
     const char *text = text_of(one->config, "headers");
     struct error err;
-    cJSON *list = NULL, *headers = NULL;
+    cJSON *list = NULL;
+    struct object_index headers = {.object = NULL};
     const cJSON *item;
-    if (text == NULL)
+    if (text == NULL || !spend_values(one, json_size_of_text(text, strlen(text)).values))
         return;
     bool is_list = json_parse(text, strlen(text), &list, &err) == STATUS_OK && cJSON_IsArray(list);
     if (!is_list) {
@@ -197,12 +232,12 @@ static void add_headers(struct one *one, cJSON *webhook)
         const char *header = cJSON_IsString(item) ? item->valuestring : "", *colon = strchr(header, ':');
         char *name = colon != NULL ? strndup(header, (size_t)(colon - header)) : NULL;
         if (name != NULL && *name != '\0') {
-            headers = headers != NULL ? headers : cJSON_AddObjectToObject(webhook, "headers");
-            cJSON_DeleteItemFromObjectCaseSensitive(headers, name);
-            add_text(headers, name, colon + 1 + strspn(colon + 1, " \t"));
+            headers.object = headers.object != NULL ? headers.object : cJSON_AddObjectToObject(webhook, "headers");
+            (void)object_index_put(&headers, name, literal_of(colon + 1 + strspn(colon + 1, " \t")));
         }
         free(name);
     }
+    object_index_deinit(&headers);
     cJSON_Delete(list);
 }
 
@@ -211,7 +246,7 @@ static void add_codes(struct one *one, cJSON *webhook)
     const char *at = text_of(one->config, "expectCode");
     remark(one, at == NULL, "dkron takes every answer for a success; Chronos only 2xx, or success_codes");
     cJSON *codes = at != NULL ? cJSON_AddArrayToObject(webhook, "success_codes") : NULL;
-    while (at != NULL && *at != '\0') {
+    while (at != NULL && *at != '\0' && spend_values(one, 1)) {
         char code[4] = "";
         size_t size = strspn(at, "0123456789");
         if (size == 3) {
@@ -404,8 +439,8 @@ static void add_parent(struct one *one, cJSON *json)
         cJSON *list = cJSON_AddArrayToObject(json, "depends_on");
         (void)cJSON_AddItemToArray(list, cJSON_CreateString(parent->name));
     } else if (parent != NULL || one->entry->stranger != NULL) {
-        buffer_appendf(&one->remarks, "\nleft out: its parent %s, which is not among these jobs",
-                       parent != NULL ? text_of(parent->from, "name") : one->entry->stranger);
+        buffer_appendf(&one->remarks, "\nleft out: its parent %.128s, which is not among these jobs",
+                       parent != NULL ? parent->old_name : one->entry->stranger);
     }
 }
 
@@ -470,8 +505,7 @@ static void convert(struct conversion *all, struct entry *entry)
         .all = all, .entry = entry, .from = entry->from, .config = member(entry->from, "executor_config")};
     const char *schedule = text_of(one.from, "schedule");
     char why[128];
-    entry->is_done = true;
-    buffer_init(&one.remarks, TEXT_MAX);
+    buffer_init(&one.remarks, REMARKS_MAX);
     if (!dkron_schedule_read(schedule != NULL ? schedule : "@manually", &one.schedule)) {
         (void)snprintf(why, sizeof why, "dkron refuses the %s of \"%.60s\"", one.schedule.fields.refused, schedule);
         leave_out(&one, why);
@@ -499,7 +533,7 @@ static void link_jobs(struct conversion *all, struct map *by_name)
         cJSON_ArrayForEach(child, member(entry->from, "dependent_jobs")) {
             struct entry *other =
                 cJSON_IsString(child) ? map_get(by_name, child->valuestring, strlen(child->valuestring)) : NULL;
-            if (other != NULL && other != entry && text_of(other->from, "parent_job") == NULL)
+            if (other != NULL && other != entry && !other->names_parent)
                 other->parent = entry;
         }
     }
@@ -507,13 +541,14 @@ static void link_jobs(struct conversion *all, struct map *by_name)
 
 static void convert_with_parents(struct conversion *all, struct entry *entry)
 {
-    while (!entry->is_done) {
-        struct entry *first = entry;
-        int steps = 0;
-        while (first->parent != NULL && !first->parent->is_done && steps++ < all->count)
-            first = first->parent;
-        convert(all, first); /* of a cycle: any one */
+    struct entry *first = NULL;
+    for (; entry != NULL && !entry->is_entered; entry = entry->parent) { /* of a cycle: any one is the first */
+        entry->is_entered = true;
+        entry->waiting = first;
+        first = entry;
     }
+    for (; first != NULL && all->migration->failed == STATUS_OK; first = first->waiting)
+        convert(all, first);
 }
 
 static void convert_all(struct conversion *all, const cJSON *list)
@@ -524,7 +559,7 @@ static void convert_all(struct conversion *all, const cJSON *list)
     cJSON_ArrayForEach(from, list) {
         struct entry *entry = &all->entries[all->count++];
         const char *name = text_of(from, "name");
-        entry->from = from;
+        *entry = (struct entry){.from = from, .old_name = name, .names_parent = text_of(from, "parent_job") != NULL};
         if (name != NULL && map_put(&by_name, name, strlen(name), entry, NULL) != STATUS_OK)
             all->migration->failed = STATUS_NO_MEMORY;
     }
@@ -539,6 +574,8 @@ void migrate_dkron(struct migration *migration, const struct migrate_text *text,
     struct conversion all = {.migration = migration, .timezone = timezone};
     struct error err;
     cJSON *json = NULL, *list = NULL;
+    if (!migration_spend(migration, MIGRATE_READ_VALUES, json_size_of_text(text->text.data, text->text.size).values))
+        return;
     if (json_parse(text->text.data != NULL ? text->text.data : "", text->text.size, &json, &err) != STATUS_OK) {
         migration_warn(migration, NULL, 0, "left out: %s", err.message);
         migration->left_out++;

@@ -6,11 +6,59 @@
 
 #include "base/limits.h"
 #include "base/zoneinfo.h"
+#include "ctl/json_size.h"
 #include "ctl/json_to_yaml.h"
 #include "ctl/show.h"
 #include "ctl/text.h"
 
-enum { NOTES_MAX = 64 << 20, NAME_KEPT = 60, HASH_DIGITS = 4 };
+enum { NOTES_MAX = MIGRATED_BYTES_MAX, NAME_KEPT = 60, HASH_DIGITS = 4, SUGGESTIONS_MAX = 100 };
+
+static const struct {
+    size_t most;
+    int shift; /* to the unit of the message */
+    const char *before, *behind;
+} limits[MIGRATE_LIMITS] = {
+    [MIGRATE_JOBS] = {MIGRATED_JOBS_MAX, 0, "", "jobs"},
+    [MIGRATE_VALUES] = {MIGRATED_VALUES_MAX, 0, "the jobs would have ", "values and keys"},
+    [MIGRATE_BYTES] = {MIGRATED_BYTES_MAX, 20, "the jobs and warnings would have ", "MiB"},
+    [MIGRATE_READ_NODES] = {MIGRATE_READ_NODES_MAX, 0, "the file has ", "values and keys"},
+    [MIGRATE_READ_VALUES] = {MIGRATE_READ_VALUES_MAX, 0, "the file has ",
+                             "values, with variables and expanded aliases"},
+    [MIGRATE_READ_BYTES] = {MIGRATE_READ_BYTES_MAX, 20, "the file has ", "MiB, with expanded variables and aliases"},
+};
+
+bool migration_spend(struct migration *migration, enum migrate_limit limit, size_t amount)
+{
+    if (migration->failed == STATUS_OK && (migration->spent[limit] += amount) > limits[limit].most) {
+        migration->failed = STATUS_TOO_LARGE;
+        migration->exceeded = limit;
+    }
+    return migration->failed == STATUS_OK;
+}
+
+bool migration_has_room(struct migration *migration, enum migrate_limit limit, size_t amount)
+{
+    return migration_spend(migration, limit, migration->spent[limit] + amount > limits[limit].most ? amount : 0);
+}
+
+void migration_complain(const struct migration *migration)
+{
+    const enum migrate_limit at = migration->exceeded;
+    if (migration->failed == STATUS_TOO_LARGE)
+        complain(migration->label, "%smore than %zu %s; migrate it in parts", limits[at].before,
+                 limits[at].most >> limits[at].shift, limits[at].behind);
+    else
+        complain(migration->label, "out of memory");
+}
+
+/* Each search takes a millisecond, so only the first mistakes of a process get one. */
+static void suggest_zone(void *arg, const char *name, char *out, size_t out_size)
+{
+    static unsigned count;
+    out[0] = '\0';
+    if (count++ < SUGGESTIONS_MAX)
+        zoneinfo_nearest(arg, name, out, out_size);
+}
 
 enum status migration_init(struct migration *ret, const char *label, struct error *err)
 {
@@ -19,7 +67,7 @@ enum status migration_init(struct migration *ret, const char *label, struct erro
     buffer_init(&ret->notes, NOTES_MAX);
     buffer_init(&ret->warnings, NOTES_MAX);
     map_init(&ret->names);
-    return zone_table_new((struct zone_loader){.load = zoneinfo_load, .nearest = zoneinfo_nearest}, &ret->zones, err);
+    return zone_table_new((struct zone_loader){.load = zoneinfo_load, .nearest = suggest_zone}, &ret->zones, err);
 }
 
 void migration_deinit(struct migration *migration)
@@ -85,16 +133,18 @@ static void choose_name(const struct migration *migration, const char *name, con
     (void)snprintf(out, JOB_NAME_MAX + 1, "%.*s-%0*x", NAME_KEPT, base, HASH_DIGITS,
                    (unsigned)((hash ^ hash >> 16) & 0xffff));
     size_t size = strlen(out);
-    for (unsigned i = 2; map_get(&migration->names, out, strlen(out)) != NULL; i++)
-        (void)snprintf(out + size, JOB_NAME_MAX + 1 - size, "-%u", i);
+    cJSON *first = map_get(&migration->names, out, size); /* a string, whose valueint counts the numbers behind it */
+    while (first != NULL && map_get(&migration->names, out, strlen(out)) != NULL)
+        (void)snprintf(out + size, JOB_NAME_MAX + 1 - size, "-%d", 2 + first->valueint++);
 }
 
-static struct migrated_job *make_room(struct migration *migration)
+static struct migrated_job *make_room(struct migration *migration, const cJSON *json)
 {
-    if (migration->count == MIGRATED_JOBS_MAX) {
-        migration->failed = STATUS_TOO_LARGE;
+    const struct json_weight weight = json_weight_of(json);
+    if (!migration_spend(migration, MIGRATE_JOBS, 1) ||
+        !migration_spend(migration, MIGRATE_VALUES, weight.values + weight.keys) ||
+        !migration_spend(migration, MIGRATE_BYTES, weight.bytes))
         return NULL;
-    }
     if ((migration->count & (migration->count - 1)) == 0) { /* doubles the array */
         struct migrated_job *jobs =
             realloc(migration->jobs, (migration->count > 0 ? migration->count * 2 : 1) * sizeof *jobs);
@@ -110,7 +160,7 @@ static struct migrated_job *make_room(struct migration *migration)
 struct migrated_job *migration_add(struct migration *migration, cJSON *json, const char *name, const char *identity)
 {
     char chosen[JOB_NAME_MAX + 1];
-    struct migrated_job *job = make_room(migration);
+    struct migrated_job *job = make_room(migration, json);
     choose_name(migration, name, identity, chosen);
     cJSON *text = cJSON_CreateString(chosen);
     if (job == NULL || text == NULL || json == NULL || !cJSON_AddItemToObject(json, "name", text)) {
@@ -150,15 +200,34 @@ void migration_comment(struct buffer *comments, const char *text, size_t size)
     buffer_append_char(comments, '\n');
 }
 
+/* Counts what was appended to `text` since it had `before` bytes. */
+static void spend_text(struct migration *migration, const struct buffer *text, size_t before)
+{
+    if (text->failed == STATUS_NO_MEMORY)
+        migration->failed = STATUS_NO_MEMORY;
+    (void)migration_spend(migration, MIGRATE_BYTES,
+                          text->failed != STATUS_OK ? MIGRATED_BYTES_MAX + 1 : text->size - before);
+}
+
+void migration_quote(struct migration *migration, struct migrated_job *job, const struct buffer *comments,
+                     const char *line)
+{
+    const size_t before = job->comments.size;
+    buffer_append(&job->comments, comments->data, comments->size);
+    migration_comment(&job->comments, line, strlen(line));
+    spend_text(migration, &job->comments, before);
+}
+
 /* Takes ownership of `text`. */
 static void say(struct migration *migration, struct buffer *out, struct migrated_job *job, unsigned line,
                 struct buffer *text)
 {
-    if (text->failed != STATUS_OK) {
-        migration->failed = text->failed;
+    struct buffer *comments = job != NULL ? &job->comments : &migration->head;
+    const size_t comments_before = comments->size, out_before = out->size;
+    spend_text(migration, text, text->size);
+    if (migration->failed != STATUS_OK)
         return buffer_deinit(text);
-    }
-    migration_comment(job != NULL ? &job->comments : &migration->head, text->data, text->size);
+    migration_comment(comments, text->data, text->size);
     text_append_safe(out, migration->label, strlen(migration->label), TEXT_ONE_LINE);
     if (line > 0)
         buffer_appendf(out, ":%u", line);
@@ -168,6 +237,8 @@ static void say(struct migration *migration, struct buffer *out, struct migrated
     text_append_safe(out, text->data, text->size, TEXT_ONE_LINE);
     buffer_append_char(out, '\n');
     buffer_deinit(text);
+    spend_text(migration, comments, comments_before);
+    spend_text(migration, out, out_before);
 }
 
 void migration_warn(struct migration *migration, struct migrated_job *job, unsigned line, const char *format, ...)

@@ -12,6 +12,25 @@
 #include "ctl/migrate_reading.h"
 #include "schedule/schedule.h"
 
+/* A small file can have a huge result, because each job repeats variables and aliases. */
+enum migrate_limit {
+    MIGRATE_JOBS,
+    MIGRATE_VALUES,      /* values and keys of the jobs */
+    MIGRATE_BYTES,       /* their text, with comments and warnings */
+    MIGRATE_READ_NODES,  /* values and keys of YAML, as they are written */
+    MIGRATE_READ_VALUES, /* of the file, with its aliases expanded */
+    MIGRATE_READ_BYTES,
+    MIGRATE_LIMITS
+};
+enum {
+    MIGRATED_JOBS_MAX = 10000,
+    MIGRATED_VALUES_MAX = 1 << 20, /* as many as `job apply` reads from YAML */
+    MIGRATED_BYTES_MAX = 32 << 20,
+    MIGRATE_READ_NODES_MAX = 1 << 20,
+    MIGRATE_READ_VALUES_MAX = 1 << 19,
+    MIGRATE_READ_BYTES_MAX = 16 << 20,
+};
+
 struct migrated_job {
     cJSON *json;            /* in the form of `job apply` */
     struct buffer comments; /* lines that begin with "#" */
@@ -28,15 +47,22 @@ struct migration {
     struct migrated_job *jobs;
     size_t count;
     size_t left_out;    /* lines or resources that were not converted */
-    enum status failed; /* out of memory, or too many jobs */
+    enum status failed; /* NO_MEMORY, or TOO_LARGE with `exceeded` */
+    enum migrate_limit exceeded;
+    size_t spent[MIGRATE_LIMITS];
     struct map names;
     struct zone_table *zones;
 };
 
-enum { MIGRATED_JOBS_MAX = 10000 };
-
 must_use enum status migration_init(struct migration *ret, const char *label, struct error *err);
 void migration_deinit(struct migration *migration);
+
+/* Counts work against a limit. False: the migration has failed, by this or earlier. */
+bool migration_spend(struct migration *migration, enum migrate_limit limit, size_t amount);
+/* As migration_spend, but counts nothing if the amount fits: for a check before much memory is taken. */
+bool migration_has_room(struct migration *migration, enum migrate_limit limit, size_t amount);
+/* Reports why the migration has failed. */
+void migration_complain(const struct migration *migration);
 
 /* Takes `json` and gives it a valid and unique name that is based on `name`. `identity` distinguishes jobs with the
  * same name, so that their names do not depend on other lines. NULL after a failure; `failed` has the reason. The
@@ -51,6 +77,9 @@ void migration_note(struct migration *migration, const char *format, ...) __attr
 /* Adds a warning for each of `lines`, which follow a newline each. */
 void migration_warn_lines(struct migration *migration, struct migrated_job *job, unsigned line,
                           const struct buffer *lines);
+/* Puts the user's comments and the old line above the job. */
+void migration_quote(struct migration *migration, struct migrated_job *job, const struct buffer *comments,
+                     const char *line);
 /* Adds only a comment; replaces line ends and control characters. */
 void migration_comment(struct buffer *comments, const char *text, size_t size);
 

@@ -85,10 +85,14 @@ static void add_command(struct cron_job *from, cJSON *json)
 {
     const char *folder = member_string(from->container, "workingDir");
     struct buffer command, escaped;
-    buffer_init(&command, TEXT_MAX);
-    buffer_init(&escaped, 2 * TEXT_MAX);
-    container_add_environment(from->container, json, &from->remarks);
-    from->no_command = !container_append_command(from->container, json, &command);
+    struct object_index variables;
+    buffer_init(&command, MIGRATED_BYTES_MAX);
+    buffer_init(&escaped, 2 * MIGRATED_BYTES_MAX);
+    container_add_environment(from->migration, from->container, json, &variables, &from->remarks);
+    from->no_command = !container_append_command(from->container, &variables, &command);
+    object_index_deinit(&variables);
+    if (command.failed != STATUS_OK)
+        (void)migration_spend(from->migration, MIGRATE_BYTES, MIGRATED_BYTES_MAX + 1);
     if (from->no_command)
         buffer_append_string(&command, "echo 'write the command of the image here' >&2; exit 1");
     cJSON *env = cJSON_DetachItemFromObjectCaseSensitive(json, "env"); /* moves it behind the command */
@@ -314,6 +318,8 @@ static void take_resource(struct migration *migration, const cJSON *manifest, co
 {
     const cJSON *items = member(manifest, "items"), *item;
     const char *kind = member_string(manifest, "kind");
+    if (migration->failed != STATUS_OK)
+        return;
     if (cJSON_IsArray(items) && kind != NULL && strlen(kind) >= 4 && strcmp(kind + strlen(kind) - 4, "List") == 0) {
         cJSON_ArrayForEach(item, items)
             take_resource(migration, item, timezone, line, strcmp(kind, "CronJobList") == 0, others);

@@ -140,34 +140,41 @@ static int show_json_file(struct invocation *invocation, const struct migration 
     return done ? EXIT_CODE_OK : EXIT_CODE_REFUSED;
 }
 
-static void print_lines(const struct buffer *lines)
+static int show_file(struct invocation *invocation, struct migration *migration)
 {
-    const char *at = lines->data, *end;
-    for (; at != NULL && (end = strchr(at, '\n')) != NULL; at = end + 1)
-        complain(NULL, "%.*s", (int)(end - at), at);
+    struct error err;
+    int code = EXIT_CODE_OK;
+    invocation->out.limit = MIGRATED_BYTES_MAX; /* escapes and indentation make the text longer than it was counted */
+    if (invocation->format == FORMAT_JSON)
+        code = show_json_file(invocation, migration);
+    else if (migration_append_yaml(migration, &invocation->out, &err) != STATUS_OK &&
+             invocation->out.failed != STATUS_TOO_LARGE)
+        code = complain_error(migration->label, &err);
+    if (invocation->out.failed != STATUS_TOO_LARGE)
+        return code;
+    buffer_clear(&invocation->out);
+    (void)migration_spend(migration, MIGRATE_BYTES, MIGRATED_BYTES_MAX + 1);
+    migration_complain(migration);
+    return EXIT_CODE_REFUSED;
 }
 
 int migration_finish(struct invocation *invocation, struct migration *migration, const char *tool)
 {
-    struct error err;
     int code = EXIT_CODE_OK;
     if (migration->failed != STATUS_OK) {
-        complain(migration->label, migration->failed == STATUS_TOO_LARGE ? "more than %d jobs" : "out of memory",
-                 MIGRATED_JOBS_MAX);
+        migration_complain(migration);
         return EXIT_CODE_REFUSED;
     }
     if (migration->count > 0)
-        print_lines(&migration->notes);
-    print_lines(&migration->warnings);
+        complain_lines(&migration->notes);
+    complain_lines(&migration->warnings);
     if (migration->count == 0)
         complain(migration->label, "%s",
                  migration->left_out > 0 ? "there is no job that can be migrated" : migration->nothing);
     else if (arguments_switch(&invocation->arguments, "dry-run", false))
         code = show_times(invocation, migration, tool);
-    else if (invocation->format == FORMAT_JSON)
-        code = show_json_file(invocation, migration);
-    else if (migration_append_yaml(migration, &invocation->out, &err) != STATUS_OK)
-        code = complain_error(migration->label, &err);
+    else
+        code = show_file(invocation, migration);
     return code != EXIT_CODE_OK                               ? code
            : migration->left_out > 0 || migration->count == 0 ? EXIT_CODE_REFUSED
                                                               : EXIT_CODE_OK;

@@ -8,7 +8,6 @@ enum {
     /* Limits of cron.c: after a delay up to this, cron was busy, and runs everything that it missed. */
     LATE_MINUTES_MAX = 5,
     CHANGE_MINUTES_MAX = 180, /* up to this, the clock was changed by daylight saving time or by hand */
-    CALENDAR_YEARS = 28,      /* after this time dates have the same weekdays again */
     SETTLE_MINUTES = 240,     /* a change of the clock has no effect after this time */
 };
 
@@ -58,12 +57,44 @@ static bool cron_starts(const struct cron_reading *reading, int64_t local, int64
     return starts;
 }
 
-/* Minutes to skip because the line does not run on that day. Stops before the end of the day, where the clock may
- * change. */
-static int64_t idle_minutes(const struct cron_reading *reading, int64_t local)
+/* The first minute of the day from `minute` on that matches; -1: none. */
+static int first_in_day(const struct cron_reading *reading, int minute)
 {
-    int64_t day = floor_divide(local, DAY_MINUTES), left = (day + 1) * DAY_MINUTES - local;
-    return left > 2 * SETTLE_MINUTES && !day_matches(reading, day) ? left - SETTLE_MINUTES : 0;
+    for (int hour = minute / 60; hour < 24; hour++) {
+        const uint64_t minutes =
+            hour == minute / 60 ? reading->minutes >> minute % 60 << minute % 60 : reading->minutes;
+        if ((reading->hours >> hour & 1) != 0 && minutes != 0)
+            return hour * 60 + __builtin_ctzll(minutes);
+    }
+    return -1;
+}
+
+/* The number of local minutes after `local` that do not match; about `most` if none does. */
+static int64_t minutes_without_match(const struct cron_reading *reading, int64_t local, int64_t most)
+{
+    const int64_t today = floor_divide(local + 1, DAY_MINUTES);
+    for (int64_t day = today; (day - today - 1) * DAY_MINUTES < most; day++) {
+        int64_t year;
+        int month, day_of_month, minute;
+        civil_from_days(day, &year, &month, &day_of_month);
+        if ((reading->months >> month & 1) == 0)
+            day += day_of_month < 28 ? 28 - day_of_month : 0;
+        else if (day_matches(reading, day) &&
+                 (minute = first_in_day(reading, day == today ? (int)(local + 1 - day * DAY_MINUTES) : 0)) >= 0)
+            return day * DAY_MINUTES + minute - local - 1;
+    }
+    return most;
+}
+
+/* Minutes to skip because the line does not start in them. Does not cross a change of the clock, which is at most a
+ * day, unless the last and the next start are more than a day away from it. */
+static int64_t idle_minutes(const struct cron_reading *reading, const struct zone *zone, int64_t minute, int64_t most)
+{
+    const int64_t idle = minutes_without_match(reading, local_minute(zone, minute), most);
+    int64_t span = idle < DAY_MINUTES ? idle : DAY_MINUTES;
+    while (span > 0 && zone_offset(zone, (minute + span) * 60) != zone_offset(zone, minute * 60))
+        span /= 2;
+    return span == DAY_MINUTES && idle > 3 * DAY_MINUTES ? idle - 2 * DAY_MINUTES : span;
 }
 
 bool cron_reading_next(const struct cron_reading *reading, const struct zone *zone, int64_t from_ms, int years,
@@ -80,7 +111,9 @@ bool cron_reading_next(const struct cron_reading *reading, const struct zone *zo
             *ret_ms = minute * MINUTE_MS;
             return true;
         }
-        int64_t idle = minute > from && done <= local ? idle_minutes(reading, local) : 0;
+        int64_t idle = minute > from && (done <= local || reading->rules == READING_KUBERNETES)
+                           ? idle_minutes(reading, zone, minute, end - minute)
+                           : 0;
         if (idle > 0) {
             minute += idle;
             done = local_minute(zone, minute);
@@ -89,10 +122,16 @@ bool cron_reading_next(const struct cron_reading *reading, const struct zone *zo
     return false;
 }
 
+/* Each date falls on each weekday in some year. */
 bool cron_reading_ever_starts(const struct cron_reading *reading)
 {
-    for (int64_t day = 0; day < CALENDAR_YEARS * 366; day++)
-        if (day_matches(reading, day))
+    static const int lengths[] = {0, 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+    const bool by_weekday = (reading->weekdays & 0x7f) != 0;
+    for (int month = 1; month <= 12; month++) {
+        const bool by_date = (reading->days & ((UINT64_C(2) << lengths[month]) - 2)) != 0;
+        if ((reading->months >> month & 1) != 0 &&
+            (reading->either_day ? by_date || by_weekday : by_date && by_weekday))
             return reading->minutes != 0 && reading->hours != 0;
+    }
     return false;
 }

@@ -109,7 +109,7 @@ enum status migrate_text_decode(const void *data, size_t size, const char *label
                                 struct error *err)
 {
     struct migrate_text text = {.encoding = NULL};
-    buffer_init(&text.text, 2 * MIGRATE_FILE_MAX + 1);
+    buffer_init(&text.text, MIGRATE_TEXT_MAX);
     enum status status = decode(data, size, label, &text, err);
     if (status == STATUS_OK)
         *ret = text;
@@ -124,6 +124,9 @@ enum status migrate_text_read(const char *path, struct migrate_text *ret, struct
     struct buffer bytes;
     buffer_init(&bytes, MIGRATE_FILE_MAX);
     enum status status = file_read(is_input ? "/dev/stdin" : path, &bytes, err);
+    if (status == STATUS_TOO_LARGE)
+        (void)error_set(err, status, "%s: larger than %d MiB; migrate it in parts", is_input ? "standard input" : path,
+                        MIGRATE_FILE_MAX >> 20);
     if (status == STATUS_OK)
         status = migrate_text_decode(bytes.data != NULL ? bytes.data : "", bytes.size,
                                      is_input ? "standard input" : path, ret, err);

@@ -15,7 +15,10 @@ struct migrate_text {
     bool cut; /* the last line has no line end */
 };
 
-enum { MIGRATE_FILE_MAX = 4 << 20 };
+enum {
+    MIGRATE_FILE_MAX = 4 << 20,
+    MIGRATE_TEXT_MAX = 2 * MIGRATE_FILE_MAX + 1, /* as UTF-8, with a last line end */
+};
 
 /* `path` "-" is standard input. Free *ret with migrate_text_deinit, which accepts a zeroed struct. */
 must_use enum status migrate_text_read(const char *path, struct migrate_text *ret, struct error *err);

@@ -1,3 +1,3 @@
 chronos_module(yaml
-  SOURCES faults.c read.c schema.c shown.c tree.c
+  SOURCES faults.c input.c read.c schema.c shown.c tree.c
   USES chronos_base PkgConfig::YAML)

@@ -7,6 +7,7 @@
 
 #include "base/buffer.h"
 #include "base/error.h"
+#include "base/limits.h"
 #include "base/text_encoding.h"
 
 void *yaml_fault(struct reader *reader, enum status code, const yaml_mark_t *mark, const char *format, ...)
@@ -176,6 +177,13 @@ void yaml_refuse_syntax(struct reader *reader)
     char context[128] = "";
     if (parser->error == YAML_MEMORY_ERROR) {
         (void)yaml_out_of_memory(reader);
+        return;
+    }
+    if (reader->input.refusal != NULL) {
+        if (parser->flow_level > YAML_DEPTH_MAX)
+            (void)yaml_fault(reader, STATUS_TOO_LARGE, &parser->mark, "nested deeper than %d levels", YAML_DEPTH_MAX);
+        else
+            (void)yaml_fault(reader, STATUS_TOO_LARGE, &parser->mark, "%s", reader->input.refusal);
         return;
     }
     if (parser->error == YAML_READER_ERROR) { /* it fails before libyaml sets marks, and gives a byte offset */

@@ -386,8 +386,7 @@ struct tree *yaml_read(const char *text, size_t size, enum yaml_use use, yaml_re
         tree_free(documents);
         return yaml_out_of_memory(&reader);
     }
-    yaml_parser_set_encoding(&reader.parser, YAML_UTF8_ENCODING);
-    yaml_parser_set_input_string(&reader.parser, (const unsigned char *)reader.text, reader.size);
+    yaml_input_set(&reader.input, &reader.parser, content);
     bool is_read = read_stream(&reader, documents) && !reader.is_over;
     yaml_parser_delete(&reader.parser);
     if (is_read)

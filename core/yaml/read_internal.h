@@ -4,11 +4,13 @@
 
 #include <yaml.h>
 
+#include "yaml/input.h"
 #include "yaml/read.h"
 #include "yaml/shown.h"
 
 struct reader {
     yaml_parser_t parser;
+    struct yaml_input input;
     const char *text;
     size_t size;
     enum yaml_use use;
