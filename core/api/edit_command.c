@@ -236,7 +236,7 @@ static bool parse_document(struct edit *edit, cJSON *input, const cJSON *stored,
 static bool check_rights(const struct edit *edit, const struct job_document *job, const cJSON *stored,
                          struct edit_next *next)
 {
-    return job_rights_check(edit->caller, job->executor, buffer_bytes(&job->text), stored, &next->refusal.err) ==
+    return job_rights_check(edit->api, edit->caller, buffer_bytes(&job->text), stored, &next->refusal.err) ==
                STATUS_OK ||
            refuse(next, stored == NULL);
 }
@@ -270,6 +270,8 @@ static bool check_team(struct edit *edit, const struct job_present *present, con
     }
     if (status != STATUS_OK)
         return refuse(next, false);
+    if (present != NULL && present->spec.rules.ping_grace_ms > 0 && job->spec.rules.ping_grace_ms > 0)
+        ping_warn_of_move(edit->api, present->document, team, &edit->warnings);
     if (!is_new || edit->dry_run)
         return true;
     edit->is_reserved = true;
@@ -563,6 +565,12 @@ static bool is_scoped(const struct edit *edit)
     return !scope_is_all(&edit->caller->scope);
 }
 
+/* A newer version may have an option for administrators, or have lost one. */
+static bool runs_own_config(const struct edit *edit)
+{
+    return edit->caller->role != ROLE_ADMINISTRATOR && (edit->overrides.size > 0 || edit->kind == EDIT_REPLAY);
+}
+
 /* A name may belong to another job in newer entries; an id never changes its job. */
 static bool is_by_name(const struct edit *edit)
 {
@@ -723,7 +731,8 @@ static void build_trigger(struct edit *edit, struct edit_next *next)
             .overrides = buffer_bytes(&edit->overrides),
             .reason = scheduler_waits_for(scheduler, present.row.serial),
             /* This state may be old, so apply compares the version that was allowed. */
-            .expected_version = edit->if_match[0] != '\0' || is_scoped(edit) ? present.row.version : 0};
+            .expected_version =
+                edit->if_match[0] != '\0' || is_scoped(edit) || runs_own_config(edit) ? present.row.version : 0};
         edit->execution_count = 0;
         if (present.spec.placement == PLACEMENT_ALL)
             name_homes(edit, present.row.serial, &trigger);
@@ -748,7 +757,8 @@ static void propose_replay(struct edit *edit, const struct job_replay *old, stru
                                   .execution = edit->execution,
                                   .force = edit->force,
                                   .overrides = buffer_bytes(&edit->overrides),
-                                  .reason = scheduler_waits_for(scheduler, old->serial)};
+                                  .reason = scheduler_waits_for(scheduler, old->serial),
+                                  .expected_version = runs_own_config(edit) ? old->present_version : 0};
     if (old->placement == PLACEMENT_ALL) { /* on its node alone */
         trigger.home_count = 1;
         trigger.homes[0].execution = edit->execution;
@@ -784,7 +794,10 @@ static void build_replay(struct edit *edit, struct edit_next *next)
         (void)refuse(next, false); /* always returns false */
         return;
     }
-    if (edit->dry_run) {
+    if (job_rights_check_replay(edit->api, edit->caller, old.document, old.present, buffer_bytes(&edit->overrides),
+                                err) != STATUS_OK) {
+        (void)refuse(next, false); /* always returns false */
+    } else if (edit->dry_run) {
         buffer_clear(&edit->written.document);
         job_replay_preview(&old, buffer_bytes(&edit->overrides), &edit->written.document);
         next->step = EDIT_PREVIEW;

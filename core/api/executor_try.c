@@ -219,7 +219,7 @@ static enum status read_job(struct api *api, const cJSON *body, const char *exec
         return error_set(err, STATUS_INVALID, "%s", "");
     }
     caller.scope = (struct scope){.tags_size = 0}; /* it is no job, so it needs no tags */
-    return job_rights_check(&caller, ret->executor, buffer_bytes(&ret->text), NULL, err);
+    return job_rights_check(api, &caller, buffer_bytes(&ret->text), NULL, err);
 }
 
 static enum status read_request(struct api *api, const struct http_request *request, struct bytes executor,

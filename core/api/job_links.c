@@ -145,36 +145,53 @@ enum status depends_append(struct state_view *view, uint64_t serial, struct buff
     return status;
 }
 
-enum status depends_check_none(const struct state *state, uint64_t serial, const struct scope *scope, struct error *err)
+/* Names the first ones. *ret_has_others: one of those is outside of the scope, and `names` is incomplete. */
+static enum status name_children(struct state_view *view, const struct link_list *links, const struct scope *scope,
+                                 char names[LISTED_SIZE], bool *ret_has_others, struct error *err)
 {
     enum { SHOWN = 10 };
+    size_t at = 0;
+    uint32_t seen = 0;
+    for (; seen < links->count && seen < SHOWN; seen++) {
+        struct job_spec spec;
+        if (!scope_has_job(view, links->items[seen].serial, scope)) {
+            *ret_has_others = true;
+            return STATUS_OK;
+        }
+        enum status status = state_get_spec(view, links->items[seen].serial, &spec, err);
+        if (status != STATUS_OK)
+            return status;
+        if (at + strlen(spec.name) + sizeof ", " > LISTED_SIZE)
+            break;
+        at += (size_t)snprintf(names + at, LISTED_SIZE - at, "%s%s", at > 0 ? ", " : "", spec.name);
+    }
+    if (seen < links->count)
+        (void)snprintf(names + at, LISTED_SIZE - at, "%s%u%s", at > 0 ? " and " : "", links->count - seen,
+                       at > 0 ? " more" : " jobs");
+    return STATUS_OK;
+}
+
+enum status depends_check_none(const struct state *state, uint64_t serial, const struct scope *scope, struct error *err)
+{
     struct state_view view;
     struct link_list links;
     char names[LISTED_SIZE] = "";
-    size_t at = 0;
-    uint32_t shown = 0;
+    bool has_others = false;
     enum status status = state_view_begin(state, &view, err);
     if (status != STATUS_OK)
         return status;
     status = list_links(&view, LINK_CHILD, serial, DEPENDS_ON_MAX, &links, err);
-    while (status == STATUS_OK && shown < links.count && shown < SHOWN) {
-        struct job_spec spec;
-        status = state_get_spec(&view, links.items[shown].serial, &spec, err);
-        if (status != STATUS_OK || at + strlen(spec.name) + sizeof ", " > sizeof names)
-            break;
-        at += (size_t)snprintf(names + at, sizeof names - at, "%s%s", shown > 0 ? ", " : "", spec.name);
-        shown++;
-    }
+    if (status == STATUS_OK)
+        status = name_children(&view, &links, scope, names, &has_others, err);
     uint32_t count = links.count;
     free(links.items);
     state_view_end(&view);
     if (status != STATUS_OK || count == 0)
         return status;
-    if (!scope_is_all(scope))
-        return error_set(err, STATUS_CONFLICT, "other jobs depend on this one; take it out of their depends_on first");
-    if (shown < count)
-        (void)snprintf(names + at, sizeof names - at, "%s%u%s", shown > 0 ? " and " : "", count - shown,
-                       shown > 0 ? " more" : " jobs");
+    if (has_others)
+        return error_set(err, STATUS_CONFLICT,
+                         "other jobs depend on this one, and some are outside of your scope; ask an administrator to "
+                         "take it out of their depends_on");
     return error_set(err, STATUS_CONFLICT, "other jobs depend on this one: %s; take it out of their depends_on first",
                      names);
 }

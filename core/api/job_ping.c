@@ -149,6 +149,18 @@ void ping_key_find(const struct api *api, const struct job_spec *before, const s
         (void)snprintf(out, PING_KEY_MAX + 1, "%s", brought);
 }
 
+void ping_warn_of_move(const struct api *api, const cJSON *stored, const struct team *team,
+                       struct job_warnings *warnings)
+{
+    const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(stored, "name"));
+    const struct team *before =
+        teams_find(&api->teams, name != NULL ? name : "", cJSON_GetObjectItemCaseSensitive(stored, "tags"));
+    if (before != NULL && before != team)
+        job_warnings_add(warnings, "/ping_url",
+                         "stays the same, and the team \"%s\" knows it; chronosctl job renew-ping-url replaces it",
+                         before->name);
+}
+
 void ping_key_make(char out[PING_KEY_MAX + 1])
 {
     struct id key;

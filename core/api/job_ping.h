@@ -4,6 +4,7 @@
 
 #include "api/job_document.h"
 #include "api/job_fields.h"
+#include "state/team.h"
 
 /* Gives a job with `ping.every` the schedule that stands for it. Call it before fields_note_present. False: out of
  * memory. */
@@ -19,5 +20,8 @@ void ping_drop_replaced(cJSON *base, const cJSON *patch);
 void ping_key_find(const struct api *api, const struct job_spec *before, const struct job_document *job,
                    char out[PING_KEY_MAX + 1], struct job_warnings *warnings);
 void ping_key_make(char out[PING_KEY_MAX + 1]);
+/* A job that leaves its team for `team` (NULL: none) keeps its URL, because a new one would cut its sender off. */
+void ping_warn_of_move(const struct api *api, const cJSON *stored, const struct team *team,
+                       struct job_warnings *warnings);
 
 #endif

@@ -49,6 +49,7 @@ static enum status read_run(struct state_view *view, const struct id *run, struc
 static enum status read_job(struct state_view *view, struct job_replay *ret, struct error *err)
 {
     struct job_spec spec;
+    struct job_row row;
     enum status status = state_get_spec(view, ret->serial, &spec, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, STATUS_CONFLICT, "the job of this execution was deleted");
@@ -58,8 +59,10 @@ static enum status read_job(struct state_view *view, struct job_replay *ret, str
         return error_set(err, STATUS_CONFLICT, "the job runs elsewhere, so Chronos cannot run it again");
     ret->job = spec.id;
     ret->placement = spec.placement;
+    ret->present_version = spec.version;
     memcpy(ret->job_name, spec.name, sizeof ret->job_name);
-    return STATUS_OK;
+    status = state_get_job(view, &ret->job, &row, err);
+    return status == STATUS_OK ? json_parse(row.document.data, row.document.size, &ret->present, err) : status;
 }
 
 static enum status read_version(struct state_view *view, struct job_replay *ret, struct error *err)
@@ -84,13 +87,18 @@ enum status job_replay_read(struct state_view *view, const struct id *run, struc
     enum status status = read_run(view, run, overrides, ret, err);
     if (status == STATUS_OK)
         status = read_job(view, ret, err);
-    return status == STATUS_OK ? read_version(view, ret, err) : status;
+    if (status == STATUS_OK)
+        status = read_version(view, ret, err);
+    if (status != STATUS_OK)
+        job_replay_deinit(ret);
+    return status;
 }
 
 void job_replay_deinit(struct job_replay *replay)
 {
     cJSON_Delete(replay->document);
-    replay->document = NULL;
+    cJSON_Delete(replay->present);
+    replay->document = replay->present = NULL;
 }
 
 void job_replay_preview(const struct job_replay *replay, struct bytes overrides, struct buffer *out)

@@ -11,7 +11,8 @@ struct job_replay {
     uint64_t serial;
     enum placement placement; /* of the job today */
     char job_name[JOB_NAME_TEXT_SIZE], node[NODE_TEXT_SIZE];
-    cJSON *document; /* the job as it was */
+    cJSON *document, *present; /* the job as it was, and as it is */
+    uint32_t present_version;
 };
 /* Writes the run's own config into `overrides`. CONFLICT: it cannot be repeated; NOT_FOUND. Both have a message. */
 must_use enum status job_replay_read(struct state_view *view, const struct id *run, struct buffer *overrides,

@@ -108,8 +108,7 @@ static void put_notifier(struct resource_edit *edit, const struct resource *pres
     const struct api_config *config = &edit->api->config;
     struct caller caller = *edit->caller;
     caller.scope = (struct scope){.tags_size = 0}; /* resource_check_rights has checked it */
-    enum status status =
-        job_rights_check(&caller, document->job.executor, buffer_bytes(&document->text), stored, &next->err);
+    enum status status = job_rights_check(edit->api, &caller, buffer_bytes(&document->text), stored, &next->err);
     const struct team_entrant entrant = {edit->caller, buffer_bytes(&document->text), stored};
     const struct team *team;
     bool is_new;

@@ -285,8 +285,10 @@ static enum status check_flags(const struct schema_option *option, struct error 
 {
     const uint32_t known = CHRONOS_OPTION_REQUIRED | CHRONOS_OPTION_SECRET | CHRONOS_OPTION_PER_JOB |
                            CHRONOS_OPTION_DEPRECATED | CHRONOS_OPTION_LIST | CHRONOS_OPTION_MAP |
-                           CHRONOS_OPTION_CONTENT | CHRONOS_OPTION_LEVEL_2 | CHRONOS_OPTION_ADMINISTRATOR;
-    const uint32_t of_jobs = CHRONOS_OPTION_MAP | CHRONOS_OPTION_LEVEL_2 | CHRONOS_OPTION_ADMINISTRATOR;
+                           CHRONOS_OPTION_CONTENT | CHRONOS_OPTION_LEVEL_2 | CHRONOS_OPTION_ADMINISTRATOR |
+                           CHRONOS_OPTION_ADMINISTRATOR_IF_NEGATIVE;
+    const uint32_t of_jobs = CHRONOS_OPTION_MAP | CHRONOS_OPTION_LEVEL_2 | CHRONOS_OPTION_ADMINISTRATOR |
+                             CHRONOS_OPTION_ADMINISTRATOR_IF_NEGATIVE;
     if (!schema_type_name(option->type))
         return error_set(err, STATUS_MISUSE, "its type %" PRId32 " is unknown", option->type);
     if (option->flags & ~known)

@@ -31,7 +31,7 @@ must_use bool plugin_schema_adapt(const struct plugin_schema *schema, enum plugi
 bool plugin_schema_has_job_key(const struct plugin_schema *schema, const char *key);
 /* True if that option or group is marked with CHRONOS_OPTION_LEVEL_2. */
 bool plugin_schema_needs_level_2(const struct plugin_schema *schema, const char *key);
-/* The name of an option in `config` that is marked with CHRONOS_OPTION_ADMINISTRATOR; NULL: there is none. */
+/* The name of an option in `config` that only administrators may set like this; NULL: there is none. */
 const char *plugin_schema_find_restricted(const struct plugin_schema *schema, const cJSON *config);
 /* True if `key` is a group with options for jobs, as "tls" is. */
 bool plugin_schema_has_job_group(const struct plugin_schema *schema, const char *key);

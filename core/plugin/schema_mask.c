@@ -261,13 +261,21 @@ bool plugin_schema_needs_level_2(const struct plugin_schema *schema, const char 
     return false;
 }
 
+/* Before plugin_schema_adapt, a number may be a text. */
+static bool is_negative(const cJSON *value)
+{
+    const char *text = cJSON_GetStringValue(value);
+    return text != NULL ? text[0] == '-' : cJSON_IsNumber(value) && value->valuedouble < 0;
+}
+
 const char *plugin_schema_find_restricted(const struct plugin_schema *schema, const cJSON *config)
 {
     for (uint32_t i = 0; i < schema->count; i++) {
         const struct schema_option *option = &schema->options[i];
-        const cJSON *value =
-            (option->flags & CHRONOS_OPTION_ADMINISTRATOR) != 0 ? schema_lookup(config, option->name) : NULL;
-        if (value != NULL && !cJSON_IsNull(value))
+        const uint32_t flags =
+            option->flags & (CHRONOS_OPTION_ADMINISTRATOR | CHRONOS_OPTION_ADMINISTRATOR_IF_NEGATIVE);
+        const cJSON *value = flags != 0 ? schema_lookup(config, option->name) : NULL;
+        if ((flags & CHRONOS_OPTION_ADMINISTRATOR) != 0 ? value != NULL && !cJSON_IsNull(value) : is_negative(value))
             return option->name;
     }
     return NULL;

@@ -142,10 +142,9 @@ class Scopes(Case):
 
 
 class Cost(Case):
-    def longest_turn(self):
-        text = self.node.get("/metrics").body.decode()
-        work, seconds = re.search(r'^chronos_loop_longest_turn_seconds\{work="(.*)"\} (\S+)', text, re.M).groups()
-        return float(seconds), work
+    def longest_turns(self):
+        found = re.findall(r'^chronos_loop_longest_turn_seconds\{work="(.*)"\} (\S+)', self.node.get("/metrics").body.decode(), re.M)
+        return {work: float(seconds) for work, seconds in found}
 
     def test_many_long_pauses(self):
         jobs, pauses, names = (100000, 999, 1000) if IS_FULL else (120, 2 * PAUSE_NAMES_CHECKED // 100, 100)
@@ -154,7 +153,7 @@ class Cost(Case):
                             for i in range(first, min(first + 5000, jobs)))
             self.must({**self.root, "Content-Type": "application/x-ndjson"}, "POST", "/api/v1/jobs:import", lines.encode())
         narrow = self.token("narrow", tags={"team": "a", "env": "prod"})
-        before = self.longest_turn() if IS_FULL else None
+        before = self.longest_turns()
         for_b = self.pause(self.root, jobs=[f"job-{jobs - 1}"])
         made = [self.pause(self.a, jobs=[f"job-{i}" for i in range(names)]) for _ in range(pauses)]
         self.assertEqual([pause["id"] for pause in self.must(self.b, "GET", STATUS)["pauses"]], [for_b])
@@ -164,7 +163,7 @@ class Cost(Case):
         self.must(self.a, "DELETE", f"{JOBS}/job-1")
         self.assertTrue(self.is_paused("renamed"))
         for who in (self.a, narrow, self.b, self.root):
-            for path in (STATUS, f"{PAUSES}?limit=5", f"{JOBS}?limit=1000", f"{JOBS}?health=paused", "/api/v1/attention"):
+            for path in (STATUS, f"{PAUSES}?limit=5", f"{JOBS}?limit=1000", f"{JOBS}?health=paused", f"{JOBS}?sort=next_run", "/api/v1/attention"):
                 self.must(who, "GET", path)
             with urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{self.node.port}/api/v1/events", headers=who)) as stream:
                 while b'"pauses"' not in stream.readline():
@@ -172,9 +171,15 @@ class Cost(Case):
         self.assertEqual(self.must(narrow, "GET", f"{PAUSES}/{made[0]}")["jobs"][:2], ["renamed", "job-2"])
         self.must(self.a, "GET", f"{JOBS}/renamed/upcoming")
         self.must(narrow, "DELETE", f"{PAUSES}/{made[0]}")
+        for i in range(pauses):
+            self.pause(self.root, tags={"team": "b", "env": f"test-{i}"} if i > 1 else {"team": "b"})
+        self.assertTrue(self.is_paused(f"job-{jobs - 2}"))
+        for path in (STATUS, f"{JOBS}?sort=next_run&limit=1000", "/api/v1/attention"):
+            self.must(self.b, "GET", path)
         if IS_FULL:
-            print("longest turn before the pauses:", before, "with them:", self.longest_turn())
-            self.assertLessEqual(self.longest_turn()[0], max(0.05, before[0]))
+            longer = {work: seconds for work, seconds in self.longest_turns().items() if seconds > before.get(work, 0)}
+            print("turns that became longer:", longer)
+            self.assertLessEqual(max(longer.values(), default=0), 0.05)
 
 
 if __name__ == "__main__":

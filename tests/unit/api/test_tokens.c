@@ -269,7 +269,11 @@ static void only_administrators_choose_the_user(void **state)
     ask(METHOD_POST, "/api/v1/jobs/a/trigger", NULL, "{\"config\":{\"command\":\"false\"}}");
     expect(403, "only an administrator");
     ask(METHOD_PATCH, "/api/v1/jobs/a", NULL, "{\"config\":{\"user\":null}}");
+    expect(403, "only an administrator");
+    world.token = NULL;
+    ask(METHOD_PATCH, "/api/v1/jobs/a", NULL, "{\"config\":{\"user\":null}}");
     expect(200, NULL);
+    world.token = editor;
     ask(METHOD_POST, "/api/v1/jobs/a/trigger", NULL, "{\"config\":{\"command\":\"false\"}}");
     expect(202, NULL);
     world.token = operator;
