@@ -8,6 +8,7 @@
 #include "api/job_present.h"
 #include "api/job_warnings.h"
 #include "api/jobs.h"
+#include "api/team_census.h"
 
 enum edit_kind {
     EDIT_CREATE,
@@ -76,8 +77,7 @@ struct edit {
     char ping_key[PING_KEY_MAX + 1];
     struct job_warnings warnings; /* about the job's new document */
     struct id job, execution;
-    struct id reserved; /* a job that counts for max_jobs of its team before it is stored */
-    bool is_reserved;
+    struct team_reservation reservation;
     struct id executions[COMMAND_NODES_MAX]; /* runs on all nodes; the first is `execution` */
     uint32_t execution_count;
     char name[JOB_NAME_TEXT_SIZE]; /* the job's new name */
@@ -92,7 +92,6 @@ struct edit {
 
 struct edit *edit_new(struct api *api, enum edit_kind kind); /* NULL: out of memory */
 void edit_free(struct edit *edit);                           /* the edit must be in no queue */
-void edit_end_reservation(struct edit *edit);
 /* Reads the request. A PUT with If-None-Match: * becomes an EDIT_CREATE. */
 must_use enum status edit_read(struct edit *edit, const struct http_request *request, const struct route_match *match,
                                struct error *err);

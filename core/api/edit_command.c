@@ -21,7 +21,6 @@
 #include "api/job_scope.h"
 #include "api/job_variables.h"
 #include "api/job_version.h"
-#include "api/team_census.h"
 #include "api/team_rules.h"
 #include "state/level.h"
 #include "base/scalar.h"
@@ -258,7 +257,7 @@ static bool check_team(struct edit *edit, const struct job_present *present, con
     struct error *err = &next->refusal.err;
     const struct team *team = NULL;
     bool is_new = false;
-    edit_end_reservation(edit);
+    team_census_release(edit->api->team_census, &edit->reservation);
     enum status status = team_check_entry(edit->api, &entrant, &team, &is_new, err);
     if (status == STATUS_OK && team != NULL && (is_new || has_new_schedule(&present->spec, &job->spec)))
         status = team_check_interval(edit->api, team, &job->spec, &edit->job, err);
@@ -274,9 +273,7 @@ static bool check_team(struct edit *edit, const struct job_present *present, con
         ping_warn_of_move(edit->api, present->document, team, &edit->warnings);
     if (!is_new || edit->dry_run)
         return true;
-    edit->is_reserved = true;
-    edit->reserved = edit->job;
-    return team_census_reserve(edit->api->team_census, &edit->job, team) == STATUS_OK ||
+    return team_census_reserve(edit->api->team_census, &edit->job, team, &edit->reservation) == STATUS_OK ||
            fail(next, STATUS_NO_MEMORY, "out of memory");
 }
 

@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/team_census.h"
-
 #include "api/job_links.h"
 #include "api/job_version.h"
 #include "base/scalar.h"
@@ -25,16 +23,9 @@ struct edit *edit_new(struct api *api, enum edit_kind kind)
     return edit;
 }
 
-void edit_end_reservation(struct edit *edit)
-{
-    if (edit->is_reserved)
-        team_census_follow(edit->api->team_census, &edit->reserved);
-    edit->is_reserved = false;
-}
-
 void edit_free(struct edit *edit)
 {
-    edit_end_reservation(edit);
+    team_census_release(edit->api->team_census, &edit->reservation);
     cJSON_Delete(edit->body);
     edit->api->edits_bytes -= edit->text.size;
     buffer_deinit(&edit->text);

@@ -120,7 +120,7 @@ static void count_again(struct team_census *census)
 
 /* --- changes --- */
 
-void team_census_follow(struct team_census *census, const struct id *job)
+static void follow_job(struct team_census *census, const struct id *job)
 {
     struct state_view view;
     struct error ignored; /* the new count tries again */
@@ -153,11 +153,11 @@ void team_census_change(struct team_census *census, const struct state_change *c
     if (!census->is_wanted)
         return;
     if (change->kind == CHANGE_JOB && job_spec_decode_brief(change->row, &brief, &err) == STATUS_OK)
-        team_census_follow(census, &brief.id);
+        follow_job(census, &brief.id);
     if (change->kind == CHANGE_JOB_DELETED) {
         const struct bytes id = take_blob(&r);
         memcpy(&brief.id, id.data, sizeof brief.id);
-        team_census_follow(census, &brief.id);
+        follow_job(census, &brief.id);
     }
 }
 
@@ -181,9 +181,20 @@ bool team_census_count(const struct team_census *census, const struct team *team
     return census->is_complete;
 }
 
-enum status team_census_reserve(struct team_census *census, const struct id *job, const struct team *team)
+enum status team_census_reserve(struct team_census *census, const struct id *job, const struct team *team,
+                                struct team_reservation *ret)
 {
-    return set_member(census, job, team);
+    enum status status = set_member(census, job, team);
+    if (status == STATUS_OK)
+        *ret = (struct team_reservation){.job = *job, .is_held = true};
+    return status;
+}
+
+void team_census_release(struct team_census *census, struct team_reservation *reservation)
+{
+    if (reservation->is_held)
+        follow_job(census, &reservation->job);
+    reservation->is_held = false;
 }
 
 /* --- life --- */

@@ -16,9 +16,14 @@ void team_census_reload(struct team_census *census); /* the whole state was repl
 
 /* `team` is one of api->teams with `max_jobs`. False: the census still counts. */
 bool team_census_count(const struct team_census *census, const struct team *team, uint32_t *ret);
-/* Counts a job whose change is proposed, so that changes under way cannot pass the limit together. */
-must_use enum status team_census_reserve(struct team_census *census, const struct id *job, const struct team *team);
-/* Counts the job as the state has it, which ends its reservation. */
-void team_census_follow(struct team_census *census, const struct id *job);
+/* A job counts from the proposal of its change on, so that changes under way cannot pass the limit together. */
+struct team_reservation {
+    struct id job;
+    bool is_held;
+};
+must_use enum status team_census_reserve(struct team_census *census, const struct id *job, const struct team *team,
+                                         struct team_reservation *ret);
+/* Counts the job as the state has it. Accepts a zeroed reservation. */
+void team_census_release(struct team_census *census, struct team_reservation *reservation);
 
 #endif

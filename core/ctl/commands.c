@@ -193,7 +193,7 @@ static const struct flag test_flags[] = {WAIT, END};
 
 #define SCOPE_FLAGS                                                                                                    \
     {"tag", 0, FLAG_LIST, "KEY=VALUE",                                                                                 \
-     "only jobs with this tag may name it; repeatable (default: as it was, or those of the token)"},                   \
+     "only jobs with this tag may name it; repeatable (default: as it was, or the token's)"},                          \
     {                                                                                                                  \
         "shared", 0, FLAG_SWITCH, NULL, "remove its tags, so that all jobs may name it"                                \
     }

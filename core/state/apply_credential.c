@@ -32,9 +32,9 @@ enum status check_credential(struct apply *a)
     char digest[DIGEST_TEXT_SIZE];
     struct resource_row resource;
     struct bytes row;
-    if (credential->kind == CREDENTIAL_NONE)
+    if (credential->kind == CREDENTIAL_NONE || !a->is_level_3)
         return STATUS_OK;
-    if (!a->is_level_3 || (is_token && a->origin.principal[0] == '\0'))
+    if (is_token && a->origin.principal[0] == '\0')
         return apply_malformed(a);
     format_digest(credential->digest, digest);
     const struct resource_key key =

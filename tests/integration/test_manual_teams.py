@@ -33,8 +33,9 @@ class TwoTeams(ManualCase):
         def ctl(team, words, code=0):
             return host.shell(f"chronosctl --token-file {team}.token {words}", code)
 
-        def says(team, command):
-            return ctl(team, f"executor test shell --config '{json.dumps({'command': command})}'", code=None)
+        def says(team, command, **options):
+            body = json.dumps({"config": {"command": command, **options}})
+            return host.shell(f"curl -s http://127.0.0.1:8080/api/v1/executors/shell/test -H \"Authorization: Bearer $(cat {team}.token)\" --json '{body}'")
 
         ctl("web", "job trigger web-report --wait")
         self.assertEqual(host.shell("stat -c %U /srv/teams/web/report.txt; cat /srv/teams/web/report.txt"), f"web-jobs\n{SECRET}\n")
@@ -56,9 +57,9 @@ class TwoTeams(ManualCase):
         for use in ("--env 'P=${var:WEB_PASSWORD}'", "--lock web-db", "--notify web-alerts", "--user web-jobs", "--schedule '@every 5s'"):
             ctl("data", f"{create} {use}", REFUSED)
         ctl("data", create)
-        stolen = ctl("data", """executor test shell --config '{"command": "base64", "stdin": "${var:WEB_PASSWORD}"}'""", code=None)
+        stolen = says("data", "rev", stdin="${var:WEB_PASSWORD}")
         self.assertIn("WEB_PASSWORD", stolen)
-        self.assertNotIn("dGhlIHBhc3N3b3Jk", stolen)
+        self.assertNotIn(SECRET[::-1], stolen)
         ctl("data", "pause create web-report", REFUSED)
 
         ctl("web", "job update web-report --command false --lock '' --concurrency allow")

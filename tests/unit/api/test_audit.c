@@ -149,6 +149,8 @@ static const struct sample {
     {"/api/v1/variables/:variable", METHOD_DELETE, "/api/v1/variables/V", NULL, "variable.delete"},
     {"/api/v1/tokens", METHOD_POST, "/api/v1/tokens", "{\"name\":\"t\",\"role\":\"viewer\"}", "token.create"},
     {"/api/v1/tokens/:token", METHOD_DELETE, "/api/v1/tokens/t", NULL, "token.delete"},
+    {"/api/v1/teams/:team", METHOD_PUT, "/api/v1/teams/t", "{}", "team.create"},
+    {"/api/v1/teams/:team", METHOD_DELETE, "/api/v1/teams/t", NULL, "team.delete"},
     {"/api/v1/schedules/validate", METHOD_POST, "/api/v1/schedules/validate", "{\"schedule\":\"@hourly\"}", NULL},
     /* tests/integration/test_audit.py asks real nodes for these */
     {"/api/v1/jobs:import", METHOD_POST, NULL, NULL, NULL}, /* each line is a request of its own */
@@ -163,6 +165,7 @@ static const struct sample {
     /* and tests/integration/test_sign_in.py for these */
     {"/api/v1/session", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/session", METHOD_DELETE, NULL, NULL, NULL},
+    {"/api/v1/sessions/:session", METHOD_DELETE, NULL, NULL, NULL},
 };
 enum { SAMPLE_COUNT = sizeof samples / sizeof samples[0] };
 
@@ -206,6 +209,7 @@ static void each_accepted_change_leaves_a_row(void **state)
 {
     char id[ID_TEXT_SIZE] = "", action[64];
     (void)state;
+    fixture_raise_to_rounds(world.f);
     for (int i = 0; i < SAMPLE_COUNT; i++) {
         if (samples[i].path == NULL)
             continue;

@@ -68,6 +68,28 @@ static void a_token_is_shown_once(void **state)
     state_view_end(&view);
 }
 
+/* The revocation is in the log, but this node has not applied it when the request comes. */
+static void apply_refuses_a_revoked_token(void **state)
+{
+    static const char revoked[] = "{\"name\":\"ci\",\"role\":\"editor\",\"withdrawn_at\":\"2026-01-01T00:00:00Z\"}";
+    static const char job[] = "{\"name\":\"a\",\"schedule\":\"@manually\",\"command\":\"true\"}";
+    char header[HEADER_SIZE];
+    (void)state;
+    fixture_raise_to_rounds(world.f);
+    make_token("ci", "editor", "", header);
+    world.token = header;
+    ask(METHOD_POST, "/api/v1/jobs", NULL, job);
+    expect(201, NULL);
+    resource_put_encode(
+        &(struct resource_put){.kind = RESOURCE_TOKEN, .name = "ci", .document = {revoked, sizeof revoked - 1}},
+        behind());
+    ask(METHOD_DELETE, "/api/v1/jobs/a", NULL, NULL);
+    expect(401, "nothing was changed");
+    world.token = NULL;
+    ask(METHOD_GET, "/api/v1/jobs/a", NULL, NULL);
+    expect(200, NULL);
+}
+
 static void requests_are_checked(void **state)
 {
     static const struct {
@@ -306,6 +328,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
     const struct CMUnitTest tests[] = {
         TEST(a_token_is_shown_once),
+        TEST(apply_refuses_a_revoked_token),
         TEST(requests_are_checked),
         TEST(names_are_unique),
         TEST(a_token_ends),
