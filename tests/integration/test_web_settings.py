@@ -122,6 +122,25 @@ class Settings(PageCase):
             page.sees("a has run for")
             self.assertIn(run, page.script("return location.hash"))
 
+    def test_teams(self):
+        with Node() as node:
+            page = self.show(node, "new/team")
+            page.write("Name", "web")
+            page.write("Most jobs", "20")
+            page.write("Shortest time between", "5")
+            page.press("Save")
+            page.sees("must be a duration")
+            page.write("Shortest time between", "5m")
+            page.write("Only on nodes with these labels", "zone=a")
+            page.press("Save")
+            page.sees(r"team=web\s+20 jobs, 5m apart.*zone=a")
+            stored = node.get("/api/v1/teams/web").json
+            self.assertEqual((stored["max_jobs"], stored["max_running"], stored["user"]), (20, None, None))
+            page.press("web")
+            page.press("Delete")
+            page.press("Delete web")
+            page.sees("There is no team yet")
+
     def test_tokens_and_audit_log(self):
         with Guarded() as node:
             page = self.show(node, "settings/tokens")

@@ -20,10 +20,10 @@ const ACTIONS = {
   "leader.transfer": "handed over leadership to",
   "snapshot.create": "wrote",
   "session.create": "signed in",
-  "session.delete": "signed out",
+  "session.delete": "ended a session",
 };
 const VERBS = {create: "created", update: "changed", delete: "deleted"};
-const LISTS = {notifier: "notifiers", variable: "variables", calendar: "calendars", lock: "locks"};
+const LISTS = {notifier: "notifiers", variable: "variables", calendar: "calendars", lock: "locks", team: "teams"};
 
 /**
  * The name of what was changed, and its address in the page.

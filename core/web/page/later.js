@@ -10,6 +10,8 @@ export {Notifier, Notifiers} from "./views/notifiers.js";
 export {Once} from "./views/once.js";
 export {NewPause, Pauses} from "./views/pauses.js";
 export {Runs} from "./views/runs.js";
+export {Sessions} from "./views/sessions.js";
 export {Settings} from "./views/settings.js";
+export {Team, Teams} from "./views/teams.js";
 export {NewToken, Tokens} from "./views/tokens.js";
 export {Variable, Variables} from "./views/variables.js";

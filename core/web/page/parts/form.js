@@ -1,6 +1,6 @@
 // Fields of forms, and the form of one document of the settings: a notifier, a variable, a calendar or a lock.
 import {Fragment, h, useId, useState} from "../h.js";
-import {call, manages, ownTags, useApi} from "../api.js";
+import {call, manages, may, ownTags, useApi} from "../api.js";
 import {labelLines, readLabels} from "../document.js";
 import {when} from "../words.js";
 import {Back} from "./lists.js";
@@ -90,9 +90,9 @@ const same = (document) => document;
 /**
  * The form of a document. `list` and `noun` name its kind, `fresh` is what a new one begins with, and `losing` what deleting it does.
  * `toDraft` makes of the document what the fields hold, `toBody` the way back. `children` gets the draft, `set(values)` and `errorOf(field)`.
- * The form adds the field for the tags, with the help `unlabelled`.
+ * The form adds the field for the tags, with the help `unlabelled`. `needs` is the role that may change it.
  */
-export function DocumentForm({list, noun, name, lead = null, fresh, losing, toDraft = same, toBody = same, unlabelled = "Empty: all jobs may use it.", actions = null, children}) {
+export function DocumentForm({list, noun, name, lead = null, fresh, losing, toDraft = same, toBody = same, unlabelled = "Empty: all jobs may use it.", needs = "editor", actions = null, children}) {
   const path = `${list}/${encodeURIComponent(name)}`;
   const {data: stored, error: missing} = useApi(name ? path : null, {topics: []});
   const place = `${list}/${name || ""}`;
@@ -103,7 +103,7 @@ export function DocumentForm({list, noun, name, lead = null, fresh, losing, toDr
   if (!base) return h(Waiting, {what: `${noun} ${name}`, error: missing, list: `settings/${list}`});
   const draftOf = (one) => ({...toDraft(one), labels: labelLines(one.tags)});
   const draft = {...draftOf(base), ...edit?.draft};
-  const isOwn = manages(base.tags || {});
+  const isOwn = may(needs) && manages(base.tags || {});
   const set = (values) => setEdit({base, draft: {...draft, ...values}});
   const save = async (event) => {
     event.preventDefault();

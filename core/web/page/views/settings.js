@@ -8,7 +8,9 @@ const PLACES = [
   ["calendars", "Calendars", "Days and hours that jobs leave out, or keep to"],
   ["locks", "Locks", "How many runs may use the same thing at once"],
   ["pauses", "Pauses", "Times in which schedules rest, such as a maintenance"],
+  ["teams", "Teams", "Limits, system user and nodes for the jobs of a team"],
   ["tokens", "Tokens", "Which people and programs may use Chronos, and what for", "administrator"],
+  ["sessions", "Sessions", "Who is signed in", "administrator"],
   ["audit", "Audit log", "Who changed what, and when", "administrator"],
 ];
 

@@ -1,0 +1,30 @@
+// Sessions: who is signed in.
+import {h} from "../h.js";
+import {useApi} from "../api.js";
+import {distance, when} from "../words.js";
+import {List, LISTED} from "../parts/lists.js";
+import {act, Action, say} from "../parts/parts.js";
+
+/** @param {{id: string, name: string}} session */
+const end = ({id, name}) => act("DELETE", `sessions/${id}`, undefined, () => say(`A session of ${name} has ended.`));
+
+/** @param {{now: number}} props */
+export const Sessions = ({now}) =>
+  h(List, {
+    list: "sessions",
+    noun: "session",
+    mayAdd: false,
+    lead: "A person whose session you end can sign in again, unless you remove the account, too.",
+    answer: useApi(`sessions?limit=${LISTED}`, {topics: []}),
+    columns: ["Person", "Signed in", "Last used", "Ends", ""],
+    toRow: (session) => ({
+      key: session.id,
+      cells: [
+        session.name,
+        when(Date.parse(session.created_at), now),
+        distance(Date.parse(session.last_used_at), now),
+        session.state === "valid" ? when(Date.parse(session.expires_at), now) : "expired",
+        h(Action, {needs: "administrator", onClick: () => end(session), "aria-label": `End a session of ${session.name}`}, "End"),
+      ],
+    }),
+  });

@@ -1,0 +1,70 @@
+// Teams: limits, a system user and nodes for the jobs of a scope.
+import {Fragment, h} from "../h.js";
+import {may, useApi} from "../api.js";
+import {count} from "../words.js";
+import {labelLines, readLabels} from "../document.js";
+import {changed, DocumentForm, Field, Lines} from "../parts/form.js";
+import {List, LISTED} from "../parts/lists.js";
+
+const LIMITS = [
+  ["max_jobs", "Most jobs"],
+  ["max_running", "Most runs at once"],
+  ["max_pauses", "Most pauses"],
+];
+const TEXTS = [
+  ["min_interval", "Shortest time between the due times of a job", "Such as 5m. Empty: no limit."],
+  ["user", "System user of its commands", "Each node must allow this user. Empty: the user of all jobs."],
+  ["description", "Description", "For example whom to ask."],
+  ["name_prefix", "Only for jobs whose names begin with", ""],
+];
+
+/** @param {any} team */
+const jobs = ({tags, name_prefix: prefix}) => [...labelLines(tags), prefix && `${prefix}...`].filter(Boolean).join(", ");
+
+/** @param {any} team */
+const limits = ({max_jobs: most, max_running: running, max_pauses: pauses, min_interval: interval}) =>
+  [most && count(most, "job"), running && `${count(running, "run")} at once`, pauses && count(pauses, "pause"), interval && `${interval} apart`].filter(Boolean).join(", ");
+
+/** @param {{now: number}} props */
+export const Teams = ({now}) =>
+  h(List, {
+    list: "teams",
+    noun: "team",
+    mayAdd: may("administrator"),
+    lead: "A team gives its jobs limits, a system user and nodes. Teams take turns when a node is full.",
+    answer: useApi(`teams?limit=${LISTED}`, {topics: []}),
+    columns: ["Team", "Jobs", "Limits", "User", "Nodes", "Changed"],
+    toRow: (team) => ({
+      key: team.name,
+      cells: [h("a", {href: `#/settings/teams/${encodeURIComponent(team.name)}`}, team.name), jobs(team), limits(team) || "none", team.user || "that of all jobs", labelLines(team.node_tags).join(", ") || "all", changed(team, now)],
+    }),
+  });
+
+/** @param {any} draft */
+const toBody = (draft) => ({
+  ...Object.fromEntries(LIMITS.map(([field]) => [field, draft[field] ? Number(draft[field]) : null])),
+  ...Object.fromEntries(TEXTS.map(([field]) => [field, draft[field] || null])),
+  node_tags: readLabels(draft.nodes),
+});
+
+/** @param {{name?: string}} props */
+export const Team = ({name}) =>
+  h(DocumentForm, {
+    list: "teams",
+    noun: "team",
+    name,
+    needs: "administrator",
+    fresh: {name: ""},
+    toDraft: (team) => ({...team, nodes: labelLines(team.node_tags)}),
+    toBody,
+    unlabelled: "Without labels and a beginning of names: the jobs with the label team=NAME.",
+    losing: ["Its jobs stay, without its limits.", "They run as the user of all jobs, on any node."],
+    children: ({draft, set, errorOf}) => {
+      const bound = (field) => ({key: field, value: draft[field] ?? "", error: errorOf(field), onChange: (event) => set({[field]: event.target.value})});
+      return h(Fragment, null,
+        LIMITS.map(([field, label]) => h(Field, {...bound(field), label, type: "number", min: 1, help: "Empty: no limit."})),
+        h(Lines, {label: "Only on nodes with these labels, one a line", placeholder: "zone=a", value: draft.nodes, error: errorOf("node_tags"), onChange: (nodes) => set({nodes})}),
+        TEXTS.map(([field, label, help]) => h(Field, {...bound(field), label, help})),
+      );
+    },
+  });
