@@ -3,9 +3,10 @@
 import os
 import re
 import signal
+import subprocess
 import unittest
 
-from harness import Node, wait_for
+from harness import BUILD, Node, wait_for
 from web_page import MARKUP, Guarded, PageCase
 
 
@@ -140,6 +141,19 @@ class Settings(PageCase):
             page.press("Delete")
             page.press("Delete web")
             page.sees("There is no team yet")
+
+    def test_sessions(self):
+        line = subprocess.run([BUILD / "bin/chronosctl", "token", "password", "bob", "--role", "viewer"], input="correct horse battery\n",
+                              capture_output=True, text=True, check=True).stdout
+        with Guarded("  users:\n" + line) as node:
+            bob = {"Authorization": "Bearer " + node.post("/api/v1/session", {"name": "bob", "password": "correct horse battery"}).json["token"]}
+            page = self.show(node, "settings/sessions")
+            page.press("Use a token")
+            page.write("Token", node.token)
+            page.press("Sign in")
+            page.press("End a session of bob")
+            page.sees("There is no session yet")
+            self.assertEqual(node.get("/api/v1/session", headers=bob).status, 401)
 
     def test_tokens_and_audit_log(self):
         with Guarded() as node:

@@ -338,6 +338,15 @@ def failover(world, is_crash):
     world.start_all()
 
 
+@operation(1, 1, a_job(exists=[True, True, False]))
+def team(world, job, exists):
+    """A team whose limits no job reaches changes nothing, also while runs wait or go on."""
+    if exists:
+        world.api("PUT", f"/teams/{job.key}", {"name_prefix": job.key, "max_jobs": 10, "max_running": 100, "max_pauses": 100, "min_interval": "1s"})
+    else:
+        unless_refused((404,), world, "DELETE", f"/teams/{job.key}")
+
+
 @operation(0.5, 0.7)
 def restart(world):
     world.kill_all()

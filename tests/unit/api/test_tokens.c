@@ -80,9 +80,11 @@ static void apply_refuses_a_revoked_token(void **state)
     world.token = header;
     ask(METHOD_POST, "/api/v1/jobs", NULL, job);
     expect(201, NULL);
+    struct buffer *revocation = behind();
+    buffer_init(revocation, ENTRY_SIZE_MAX);
     resource_put_encode(
         &(struct resource_put){.kind = RESOURCE_TOKEN, .name = "ci", .document = {revoked, sizeof revoked - 1}},
-        behind());
+        revocation);
     ask(METHOD_DELETE, "/api/v1/jobs/a", NULL, NULL);
     expect(401, "nothing was changed");
     world.token = NULL;
