@@ -14,6 +14,7 @@
 #include "api/event_filter.h"
 #include "api/jobs.h"
 #include "state/restores.h"
+#include "scheduler/pause_table.h"
 
 enum {
     TURN_MS = 5,     /* for events in one turn of the loop, which also starts jobs */
@@ -63,6 +64,7 @@ struct events {
     struct buffer merged[2]; /* ids of jobs and of runs, for write_merged */
     struct buffer cluster;   /* the newest message about the cluster */
     uint64_t cluster_version;
+    uint64_t pauses_sum; /* at that version */
 };
 
 static uint64_t now_ms(const struct events *events)
@@ -321,17 +323,31 @@ static void send_cluster(struct events *events, struct group *group)
         send_text(at, text);
 }
 
+/* Changes when a pause begins or ends. The message for all jobs has only some pauses, and a scope sees others. */
+static uint64_t sum_of_pauses(const struct api *api)
+{
+    const struct pause_list *all = pause_table_list(scheduler_pause_table(api->config.scheduler));
+    const int64_t wall_ms = cluster_wall_ms(api->config.cluster);
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < all->count; i++)
+        sum += pause_is_in_force(all->items[i], wall_ms) ? (uint64_t)all->items[i]->from_ms + 1 : 0;
+    return sum;
+}
+
 /* The cluster has no events in the log: each node compares what it sees with the newest message. */
 static void follow_cluster(struct events *events)
 {
     static const struct scope all_jobs;
     const struct buffer *text = &events->text;
+    const uint64_t pauses_sum = sum_of_pauses(events->api);
     write_cluster(events, &all_jobs);
-    if (text->failed != STATUS_OK || (text->size == events->cluster.size && events->cluster.size > 0 &&
-                                      memcmp(text->data, events->cluster.data, text->size) == 0))
+    if (text->failed != STATUS_OK ||
+        (pauses_sum == events->pauses_sum && text->size == events->cluster.size && events->cluster.size > 0 &&
+         memcmp(text->data, events->cluster.data, text->size) == 0))
         return;
     buffer_clear(&events->cluster);
     buffer_append(&events->cluster, text->data, text->size);
+    events->pauses_sum = pauses_sum;
     events->cluster_version++;
 }
 

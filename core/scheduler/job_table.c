@@ -97,6 +97,13 @@ void job_table_remove(struct job_table *table, const struct job *job)
             (table->block_count - place) * sizeof(struct job_block *));
 }
 
+uint32_t job_table_cursor(const struct job_table *table, uint64_t serial)
+{
+    const uint64_t number = serial / BLOCK_JOBS;
+    const uint32_t place = place_of(table, number);
+    return place * BLOCK_JOBS + (block_at(table, place, number) != NULL ? (uint32_t)(serial % BLOCK_JOBS) : 0);
+}
+
 struct job *job_table_next(const struct job_table *table, uint32_t *cursor)
 {
     for (; *cursor / BLOCK_JOBS < table->block_count; ++*cursor) {

@@ -131,6 +131,7 @@ struct job *job_table_add(struct job_table *table, uint64_t serial); /* a new on
 void job_table_remove(struct job_table *table, const struct job *job);
 /* By serial: `*cursor` starts at 0; NULL at the end. No job may come or go meanwhile. */
 struct job *job_table_next(const struct job_table *table, uint32_t *cursor);
+uint32_t job_table_cursor(const struct job_table *table, uint64_t serial); /* for the jobs from this one on */
 void job_table_deinit(struct job_table *table);
 
 /* The rules of feature level 2 of one job (state/rules.h), with their texts. */
@@ -331,9 +332,13 @@ struct scheduler {
     struct map calendars, locks; /* by name */
     uint64_t calendars_version;
     struct pause_table *pauses; /* NULL: there is none */
-    int64_t pauses_ms;          /* when the next one begins, ends or is deleted; INT64_MAX: none is */
-    struct map held;            /* by serial */
-    struct map ruled;           /* by execution */
+    struct put_off {
+        bool has_any, is_stale; /* a pause has put a silence off; pauses have changed since */
+        uint64_t pass_at;       /* serial at which the pass over the jobs continues; 0: there is none */
+    } put_off;
+    int64_t pauses_ms; /* when the next one begins, ends or is deleted; INT64_MAX: none is */
+    struct map held;   /* by serial */
+    struct map ruled;  /* by execution */
     /* gate.c: runs that a pause or a lock keeps from waiting for a node; the latter by age */
     struct run_list paused, gated;
     uint64_t gate_passes;

@@ -64,13 +64,30 @@ void timers_follow_pauses(struct scheduler *s)
 {
     uint32_t cursor = 0;
     struct ruled_run *ruled;
-    struct job *job;
     while ((ruled = map_next(&s->ruled, &cursor)) != NULL)
         warning_watch(s, ruled);
-    cursor = 0;
-    while ((job = job_table_next(&s->jobs, &cursor)) != NULL)
+    s->put_off.is_stale = true;
+}
+
+/* Silences that a pause has put off may be due earlier after a change of pauses. One slice of the pass over all jobs.
+ */
+static void silences_follow_pauses(struct scheduler *s)
+{
+    struct put_off *off = &s->put_off;
+    if (off->pass_at == 0) {
+        off->pass_at = off->is_stale && off->has_any;
+        off->has_any &= !off->is_stale;
+        off->is_stale = false;
+    }
+    if (off->pass_at == 0)
+        return;
+    uint32_t cursor = job_table_cursor(&s->jobs, off->pass_at);
+    struct job *job = NULL;
+    for (uint32_t i = 0; i < PAUSE_SLICE_JOBS && (job = job_table_next(&s->jobs, &cursor)) != NULL; i++)
         if (job->rules != NULL && job->rules->given.max_silence_ms > 0)
             silence_watch(s, job->rules);
+    off->pass_at = job != NULL ? job->serial + 1 : 0;
+    s->again |= job != NULL || off->is_stale;
 }
 
 enum status tally_changed(struct scheduler *s, uint64_t serial, struct bytes row)
@@ -147,12 +164,13 @@ static void note_silences(struct scheduler *s, struct noting *noting, int64_t no
 {
     struct heap_node *top;
     int64_t stamp_ms = now_ms + s->now.stamp_ahead_ms;
-    while ((top = heap_peek(&s->silences)) != NULL && top->key <= stamp_ms) {
+    for (uint32_t i = 0; i < PAUSE_SLICE_JOBS && (top = heap_peek(&s->silences)) != NULL && top->key <= stamp_ms; i++) {
         struct rules *rules = (struct rules *)((char *)top - offsetof(struct rules, silence));
         struct note note = {.kind = EVENT_SILENT, .serial = rules->job->serial};
         struct id item = item_of_job(rules->job->serial);
         int64_t due_ms = silent_at(s, rules, now_ms);
         if (due_ms > stamp_ms) {
+            s->put_off.has_any = true;
             if (heap_set(&s->silences, top, due_ms) != STATUS_OK)
                 return; /* a node that is in the heap needs no memory */
             continue;
@@ -166,6 +184,7 @@ static void note_silences(struct scheduler *s, struct noting *noting, int64_t no
 
 void notes_propose(struct scheduler *s, int64_t now_ms)
 {
+    silences_follow_pauses(s);
     if (heap_peek(&s->warnings) == NULL && heap_peek(&s->silences) == NULL)
         return; /* usual, and the list below is large */
     struct noting noting = {.flight = NULL};

@@ -12,7 +12,7 @@ import urllib.parse
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import Node, TestCase, rfc3339
+from harness import DEADLINE_S, Node, TestCase, rfc3339
 
 ROOT_TOKEN = f"chr_{1:064x}"
 JOBS, PAUSES, STATUS = "/api/v1/jobs", "/api/v1/pauses", "/api/v1/cluster/status"
@@ -57,6 +57,15 @@ class Case(TestCase):
         verdicts = {found["next_run"] is None, found["health"]["state"] == "paused", '"paused"' in explained}
         self.assertEqual(len(verdicts), 1, (found, explained))
         return verdicts.pop()
+
+    def events(self, who):
+        return urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{self.node.port}/api/v1/events", headers=who), timeout=DEADLINE_S)
+
+    def next_pauses(self, stream):
+        deadline = time.monotonic() + DEADLINE_S
+        while b'"pauses"' not in (line := stream.readline()):
+            self.assertTrue(line and time.monotonic() < deadline, "no event about the cluster came")
+        return [pause["id"] for pause in json.loads(line.removeprefix(b"data: "))["pauses"]]
 
     def sees(self, who, pause):
         listed = {each["id"] for each in self.must(who, "GET", f"{PAUSES}?limit=1000")["pauses"]}
@@ -121,6 +130,16 @@ class Scopes(Case):
         self.assertEqual(self.must(self.a, "POST", PAUSES, sent_back)["owner"],
                          {"is_administrator": False, "team": None, "name_prefix": "", "tags": {"team": "a"}})
 
+    def test_a_team_hears_of_its_pause_among_many_of_others(self):
+        own = self.pause(self.b, tags={"team": "b"})
+        for _ in range(11):
+            self.pause(self.a, tags={"team": "a"})
+        with self.events(self.b) as stream:
+            self.assertEqual(self.next_pauses(stream), [own])
+            self.must(self.b, "DELETE", f"{PAUSES}/{own}")
+            while self.next_pauses(stream):
+                pass
+
     def test_max_pauses(self):
         self.must(self.root, "PUT", "/api/v1/teams/small", {"max_pauses": 2})
         small, body = self.token("small", tags={"team": "small"}), {"tags": {"team": "small"}}
@@ -165,9 +184,8 @@ class Cost(Case):
         for who in (self.a, narrow, self.b, self.root):
             for path in (STATUS, f"{PAUSES}?limit=5", f"{JOBS}?limit=1000", f"{JOBS}?health=paused", f"{JOBS}?sort=next_run", "/api/v1/attention"):
                 self.must(who, "GET", path)
-            with urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{self.node.port}/api/v1/events", headers=who)) as stream:
-                while b'"pauses"' not in stream.readline():
-                    pass
+            with self.events(who) as stream:
+                self.assertTrue(self.next_pauses(stream))
         self.assertEqual(self.must(narrow, "GET", f"{PAUSES}/{made[0]}")["jobs"][:2], ["renamed", "job-2"])
         self.must(self.a, "GET", f"{JOBS}/renamed/upcoming")
         self.must(narrow, "DELETE", f"{PAUSES}/{made[0]}")

@@ -92,6 +92,44 @@ static void pauses_leave_after_seven_days(void **state)
     scheduler_lead(world->scheduler, false);
 }
 
+/* Runs the scheduler until it has nothing to do at once or proposes something. Returns the number of runs. */
+static uint32_t count_turns(struct world *world, int64_t now_ms, uint32_t *ret_commands)
+{
+    const struct scheduler_command *commands;
+    uint32_t turns = 1;
+    for (; (*ret_commands = scheduler_run(world->scheduler, now_ms, true, &commands)) == 0 &&
+           scheduler_next_ms(world->scheduler) <= now_ms;
+         turns++)
+        assert_true(turns < 10);
+    return turns;
+}
+
+/* Only the last job, which is in the second slice, is silent for too long when the pause ends. */
+static void silences_follow_a_pause_in_slices(void **state)
+{
+    struct world *world = *state;
+    struct id id;
+    uint32_t commands;
+    world->f->unchecked = true; /* each check reads all jobs */
+    for (int i = 0; i <= PAUSE_SLICE_JOBS; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "j%d", i);
+        struct job_spec job = spec_named(name);
+        job.schedule_count = 0;
+        job.rules.max_silence_ms = i < PAUSE_SLICE_JOBS ? 2 * DAY : DAY;
+        (void)create_job(world->f, &job, &id);
+        follow(world);
+    }
+    put_pause(world, (struct id){{1}}, START_MS, START_MS + 100 * DAY);
+    scheduler_lead(world->scheduler, true);
+    assert_true(count_turns(world, START_MS + 3 * DAY, &commands) >= 2);
+    assert_int_equal(commands, 0);
+    put_pause(world, (struct id){{1}}, START_MS, START_MS + DAY + DAY / 2);
+    assert_true(count_turns(world, START_MS + 3 * DAY, &commands) >= 2);
+    assert_int_equal(commands, 1);
+    scheduler_lead(world->scheduler, false);
+}
+
 /* A failed run makes one message for the only notifier. */
 static void a_failure_is_told_once(void **state)
 {
@@ -133,6 +171,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(pauses_leave_after_seven_days, setup, teardown),
+        cmocka_unit_test_setup_teardown(silences_follow_a_pause_in_slices, setup, teardown),
         cmocka_unit_test_setup_teardown(a_failure_is_told_once, setup, teardown),
     };
     return RUN_ON_BACKENDS("pauses", tests);
