@@ -142,7 +142,7 @@ void duties_resource(struct sim *sim, struct bytes change)
     struct resource_row row;
     char text[128] = "";
     (void)take_blob(&r);
-    duties->changed_ms = sim->model->wall_ms;
+    duties->changed_ms = sim->model->applied_ms;
     duties->paused_from_ms = duties->paused_until_ms = 0;
     if (r.at == r.end)
         return;
@@ -176,13 +176,13 @@ void duties_job(struct sim *sim, struct model_job *job, const struct job_spec *s
     job->on = LINK_ON_ANY;
 }
 
-/* A leader that had not seen the newest pause yet may have decided shortly after it. */
+/* A leader sees a pause when it applies it, which can be long after it was proposed. It may decide until then. */
 void duties_slot(struct sim *sim, const struct model_job *job, int64_t slot_ms, bool is_paused)
 {
     enum { UNSEEN_MS = 10000 };
     const struct duties *duties = &sim->model->duties;
     bool is_inside = slot_ms >= duties->paused_from_ms && slot_ms < duties->paused_until_ms;
-    bool is_settled = duties->changed_ms == 0 || llabs(sim->model->wall_ms - duties->changed_ms) > UNSEEN_MS;
+    bool is_settled = duties->changed_ms == 0 || sim->model->wall_ms - duties->changed_ms > UNSEEN_MS;
     if (is_inside != is_paused && is_settled && !sim->model->sets_clock)
         sim_fail(sim, "pauses: a slot of job %llu is decided as if there were %s pause",
                  (unsigned long long)job->serial, is_inside ? "no" : "a");

@@ -379,6 +379,7 @@ void model_apply(struct sim *sim, struct node *node, const struct blob *blob)
     struct bytes command = {blob->entry.data, blob->entry.size};
     sim->model->applied = blob->entry.id.index;
     sim->model->wall_ms = command_wall_of(command);
+    sim->model->applied_ms = stack_now(sim, node);
     sim->model->behind_ms = state_last_stamp(node->stack->state) - sim->model->wall_ms;
     follow_level(sim, state_feature_level(node->stack->state));
     sim->model->is_tagged = command_format_of(command) == COMMAND_FORMAT_TAGGED || sim->model->level >= LEVEL_ROUNDS;

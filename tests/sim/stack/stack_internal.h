@@ -174,6 +174,7 @@ struct model {
     const struct zone *utc;
     uint64_t applied;           /* last index that the model has checked */
     int64_t wall_ms, behind_ms; /* for the current entry: the leader's clock, and how far it was behind the stamp */
+    int64_t applied_ms;         /* the clock of the node that applies it first */
     int64_t clock_behind_ms;    /* value in the state */
     bool is_tagged;             /* the current entry has feature level 2 */
     enum command_type type;
