@@ -490,6 +490,7 @@ enum status api_new(const struct api_config *config, struct api **ret, struct er
     (void)uv_idle_init(config->loop, &api->yield_idle); /* cannot fail */
     api->yield_idle.data = api;
     api->yielded_tail = &api->yielded;
+    api->outcomes_tail = &api->outcomes;
     checks_init(api);
     *ret = api;
     return STATUS_OK;
@@ -525,10 +526,12 @@ static void on_timer_closed(uv_handle_t *handle)
 void api_drain(struct api *api)
 {
     api->draining = true;
+    operations_flush(api);
 }
 
 void api_close(struct api *api)
 {
+    api_drain(api);
     api->server = NULL;
     if (!uv_is_closing((uv_handle_t *)&api->retry_timer))
         uv_close((uv_handle_t *)&api->retry_timer, on_timer_closed);

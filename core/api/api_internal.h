@@ -115,7 +115,7 @@ void operation_refuse_fields(struct operation *operation, enum status code, cons
 /* OK: `step` will get the outcome. */
 must_use enum status operation_propose(struct operation *operation, enum proposal_class class, struct bytes command,
                                        struct error *err);
-/* The outcome_done of operations; arg is the api. */
+/* The outcome_done of operations; arg is the api. One commit may bring many: in a long turn, `step` follows later. */
 void operation_outcome(void *arg, uint64_t token, const struct outcome *outcome);
 /* Calls `again` after the next batch was applied, or after a second: a decision about the job came first. */
 void operation_retry_later(struct operation *operation, void (*again)(struct operation *operation));
@@ -123,6 +123,7 @@ void operation_retry_later(struct operation *operation, void (*again)(struct ope
 void operation_yield(struct operation *operation, void (*again)(struct operation *operation));
 /* False: it does not wait, or is about to be called. */
 bool operation_retry_cancel(struct operation *operation);
+void operations_flush(struct api *api); /* hands over the outcomes that wait for a later turn */
 void operations_retry(struct api *api); /* call it after a batch was applied */
 /* Discards the data and frees the slot; the answer must have been sent. */
 void operation_end(struct operation *operation);
@@ -516,7 +517,8 @@ struct api {
     struct operation *retries; /* operations that wait to be called again */
     uint64_t edits_bytes;      /* bytes of the bodies of all running edits */
     uv_timer_t retry_timer;
-    struct operation *yielded, **yielded_tail; /* of operation_yield */
+    struct operation *yielded, **yielded_tail;      /* of operation_yield */
+    struct kept_outcome *outcomes, **outcomes_tail; /* that came in a long turn */
     uv_idle_t yield_idle;
     bool timer_closed;
     uint32_t scans_running;

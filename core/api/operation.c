@@ -1,12 +1,21 @@
 /* Requests that wait for a commit. Slot and generation identify them, so that a late result cannot reach a newer
  * request. */
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "api/idempotency.h"
 #include "state/level.h"
 
 enum { RETRY_MS = 1000 };
+
+struct kept_outcome {
+    struct kept_outcome *next;
+    uint64_t token;
+    struct apply_result result;
+};
+
+static void on_yield_idle(uv_idle_t *idle);
 
 struct operation *operation_begin(struct api *api, const struct http_request *request, operation_step step, void *data,
                                   void (*discard)(void *data))
@@ -50,9 +59,8 @@ void operation_end(struct operation *operation)
     api->waiting--;
 }
 
-void operation_outcome(void *arg, uint64_t token, const struct outcome *outcome)
+static void take_outcome(struct api *api, uint64_t token, const struct outcome *outcome)
 {
-    struct api *api = arg;
     struct operation *operation = &api->operations[(uint32_t)token];
     if (!operation->used || operation->generation != (uint32_t)(token >> 32))
         return;
@@ -62,6 +70,38 @@ void operation_outcome(void *arg, uint64_t token, const struct outcome *outcome)
     const char *before = turn_switch(operation->work);
     operation->step(operation, is_revoked ? &revoked : outcome);
     turn_switch(before);
+}
+
+/* Outcomes that borrow something cannot wait, and none may wait while the node stops. */
+void operation_outcome(void *arg, uint64_t token, const struct outcome *outcome)
+{
+    struct api *api = arg;
+    const bool may_wait = outcome->status == STATUS_OK && outcome->output == NULL && !api->draining;
+    struct kept_outcome *kept = may_wait && (api->outcomes != NULL || turn_is_long()) ? malloc(sizeof *kept) : NULL;
+    if (kept == NULL) {
+        take_outcome(api, token, outcome);
+        return;
+    }
+    *kept = (struct kept_outcome){.token = token, .result = outcome->result};
+    *api->outcomes_tail = kept;
+    api->outcomes_tail = &kept->next;
+    (void)uv_idle_start(&api->yield_idle, on_yield_idle); /* cannot fail with a callback */
+}
+
+static void take_kept_outcome(struct api *api)
+{
+    struct kept_outcome *kept = api->outcomes;
+    api->outcomes = kept->next;
+    if (api->outcomes == NULL)
+        api->outcomes_tail = &api->outcomes;
+    take_outcome(api, kept->token, &(struct outcome){.status = STATUS_OK, .result = kept->result, .message = ""});
+    free(kept);
+}
+
+void operations_flush(struct api *api)
+{
+    while (api->outcomes != NULL)
+        take_kept_outcome(api);
 }
 
 uint64_t operation_token(const struct operation *operation)
@@ -169,18 +209,24 @@ static void call_again(struct operation *operation)
     turn_switch(before);
 }
 
+static void call_yielded(struct api *api)
+{
+    struct operation *operation = api->yielded;
+    api->yielded = operation->next_retry;
+    if (api->yielded == NULL)
+        api->yielded_tail = &api->yielded;
+    call_again(operation);
+}
+
+/* Each of the two queues gets a slice, so that neither starves the other. */
 static void on_yield_idle(uv_idle_t *idle)
 {
     struct api *api = idle->data;
-    const struct turn_slice slice = turn_slice_begin();
-    do {
-        struct operation *operation = api->yielded;
-        api->yielded = operation->next_retry;
-        if (api->yielded == NULL)
-            api->yielded_tail = &api->yielded;
-        call_again(operation);
-    } while (api->yielded != NULL && !turn_slice_is_over(slice));
-    if (api->yielded == NULL)
+    for (struct turn_slice slice = turn_slice_begin(); api->outcomes != NULL && !turn_slice_is_over(slice);)
+        take_kept_outcome(api);
+    for (struct turn_slice slice = turn_slice_begin(); api->yielded != NULL && !turn_slice_is_over(slice);)
+        call_yielded(api);
+    if (api->outcomes == NULL && api->yielded == NULL)
         (void)uv_idle_stop(idle); /* always 0 */
 }
 

@@ -41,9 +41,9 @@ enum {
     ENTRY_SIZE_MAX = 1 << 20,
     DECISIONS_PER_ENTRY_MAX = 512,
     DECISION_ENTRY_BYTES_MAX = 128 * 1024,
-    APPLY_ENTRIES_MAX = 4096, /* entries applied in one state transaction */
-    APPLY_BYTES_MAX = 4 << 20,
-    PROPOSALS_MAX = 16384, /* in flight; beyond it OVERLOADED */
+    APPLY_ENTRIES_MAX = 4096,     /* entries applied in one state transaction */
+    APPLY_BYTES_MAX = 512 * 1024, /* likewise, or one larger entry: the loop follows their changes in one turn */
+    PROPOSALS_MAX = 16384,        /* in flight; beyond it OVERLOADED */
     PROPOSAL_BYTES_MAX = 64 << 20,
     /* Requests of one node that wait for the leader, and requests that the leader handles for others. */
     FORWARDS_MAX = 4096,

@@ -161,3 +161,9 @@ bool turn_slice_is_over(struct turn_slice slice)
 {
     return used_ns() >= slice.ends_ns;
 }
+
+bool turn_is_long(void)
+{
+    (void)used_ns(); /* adds to turn_ns */
+    return meter.turn_ns >= LOOP_SLICE_MS * NS_PER_MS;
+}

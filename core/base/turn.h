@@ -49,5 +49,7 @@ struct turn_slice {
 };
 struct turn_slice turn_slice_begin(void);
 bool turn_slice_is_over(struct turn_slice slice);
+/* The whole turn has taken a slice already: for work that comes in many callbacks. */
+bool turn_is_long(void);
 
 #endif

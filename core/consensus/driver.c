@@ -4,6 +4,7 @@
 
 #include "base/fatal.h"
 #include "base/logging.h"
+#include "base/turn.h"
 #include "consensus/consensus_internal.h"
 #include "consensus/frames.h"
 
@@ -309,16 +310,27 @@ static void look_at_disk(struct consensus *consensus)
     consensus->disk = disk;
 }
 
+/* In a long turn, further transactions wait for the next one. */
+static void take_applied(struct consensus *consensus)
+{
+    struct applied *applied;
+    while ((applied = applier_take(consensus->config.applier)) != NULL) {
+        handle_applied(consensus, applied);
+        if (turn_is_long()) {
+            consensus_notify(consensus);
+            return;
+        }
+    }
+}
+
 static void on_progress(uv_async_t *async)
 {
     struct consensus *consensus = async->data;
     const struct consensus_ops *ops = &consensus->config.ops;
-    struct applied *applied;
     entries_take_durable(consensus);
     entries_take_fetched(consensus);
     consensus_drive(consensus);
-    while ((applied = applier_take(consensus->config.applier)) != NULL)
-        handle_applied(consensus, applied);
+    take_applied(consensus);
     follow_leadership(consensus);
     reads_answer(consensus);
     install_step(consensus);

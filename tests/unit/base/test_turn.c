@@ -134,6 +134,9 @@ static void a_slice_ends_by_processor_time(void **state)
     assert_false(turn_slice_is_over(slice));
     work_us("sliced", 1000);
     assert_true(turn_slice_is_over(slice));
+    assert_true(turn_is_long());
+    turn_end();
+    assert_false(turn_is_long());
 }
 
 int main(void)
