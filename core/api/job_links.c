@@ -232,12 +232,14 @@ static bool may_name(const struct reading *r, uint64_t serial)
 {
     struct link_search search = {.key = link_between(LINK_PARENT, r->own, serial)};
     struct error ignored; /* then the job counts as missing */
-    if (r->scope == NULL || scope_has_job(r->view, serial, r->scope))
+    if (r->scope == NULL || scope_is_all(r->scope))
         return true;
-    return r->own != 0 &&
-           state_walk_table(r->view, STATE_LINKS, (struct bytes){search.key.bytes, search.key.size}, false,
-                            compare_link, &search, &ignored) == STATUS_OK &&
-           search.found;
+    if (r->own != 0 && /* first, because it is cheaper */
+        state_walk_table(r->view, STATE_LINKS, (struct bytes){search.key.bytes, search.key.size}, false, compare_link,
+                         &search, &ignored) == STATUS_OK &&
+        search.found)
+        return true;
+    return scope_has_job(r->view, serial, r->scope);
 }
 
 /* `member`: "" or "/on". */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/logging.h"
+#include "base/turn.h"
 #include "cluster/cluster_internal.h"
 #include "state/command.h"
 
@@ -69,6 +70,8 @@ static void run_leader(struct cluster *cluster)
     int64_t delay = next > now ? next - now : 0;
     if (delay > TIMER_MAX_MS)
         delay = TIMER_MAX_MS;
+    if (delay == 0 && turn_is_long())
+        delay = 1;                        /* libuv before 1.45 runs a timer of 0 ms again within the same turn */
     uv_update_time(cluster->config.loop); /* the timer counts from the loop's time, which may be old */
     (void)uv_timer_start(&cluster->leader_timer, on_leader_timer, (uint64_t)delay, 0);
 }
