@@ -195,8 +195,7 @@ enum {
     EVENT_LISTENERS_MAX = 5000,   /* of one node; beyond it OVERLOADED */
     EVENT_UNSENT_MAX = 64 * 1024, /* bytes that wait for one listener; beyond it the connection is closed */
     JOB_IMPORTS_MAX = 4,          /* at once, of one node; each keeps its lines in memory; beyond it OVERLOADED */
-    IMPORT_NAMELESS_MAX =
-        10000, /* failed lines without a name; then the text is no list of jobs, and the import ends */
+    IMPORT_NAMELESS_MAX = 10000,  /* failed lines without a name; then the import ends: it is no list of jobs */
     PAGE_DEFAULT = 100,
     PAGE_MAX = 1000,
     SCAN_ROWS_MAX = 10000,        /* rows that one page may read for a filter without an index */

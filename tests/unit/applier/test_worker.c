@@ -83,9 +83,7 @@ static void test_transactions_have_limits(void **state)
     struct buffer command;
     (void)state;
     applying_start(&a);
-    job_command(1, 20, &command); /* the job exists after the first one: a refused command is an entry like any other */
-    submit(&a, APPLY_ENTRIES_MAX + 1, buffer_bytes(&command));
-    buffer_deinit(&command);
+    submit(&a, APPLY_ENTRIES_MAX + 1, (struct bytes){"", 0}); /* as the first entry of a leader */
     assert_int_equal(next_transaction(&a), APPLY_ENTRIES_MAX);
     assert_int_equal(next_transaction(&a), 1);
 
