@@ -663,7 +663,9 @@ static bool check_overrides(struct edit *edit, const struct job_present *present
     struct plugin_params params;
     if (edit->overrides.size == 0)
         return true;
-    if (job_rights_check_overrides(edit->caller, executor, present_config, overrides, &next->refusal.err) != STATUS_OK)
+    if (job_rights_check_overrides(edit->caller, executor, present_config, overrides, &next->refusal.err) !=
+            STATUS_OK ||
+        team_check_author(edit->api, &edit->caller->scope, present->document, &next->refusal.err) != STATUS_OK)
         return refuse(next, false);
     if (executor == NULL || is_agreed(edit, present)) /* without it, the run waits for a node with this executor */
         return true;

@@ -7,24 +7,47 @@
 
 /* --- joining and leaving --- */
 
-static const struct team *team_of_document(const struct teams *teams, const cJSON *document)
+static const char *name_of(const cJSON *document)
 {
-    const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, "name"));
-    return name != NULL ? teams_find(teams, name, cJSON_GetObjectItemCaseSensitive(document, "tags")) : NULL;
+    return cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, "name"));
 }
 
-static enum status check_caller(const struct teams *teams, const struct scope *scope, const struct team *team,
-                                const struct team *before, struct error *err)
+static const cJSON *tags_of(const cJSON *document)
+{
+    return cJSON_GetObjectItemCaseSensitive(document, "tags");
+}
+
+static const struct team *team_of_document(const struct teams *teams, const cJSON *document)
+{
+    return name_of(document) != NULL ? teams_find(teams, name_of(document), tags_of(document)) : NULL;
+}
+
+/* Also a team that the job matches without being in it counts: its tokens reach the job. */
+enum status team_check_author(const struct api *api, const struct scope *scope, const cJSON *document,
+                              struct error *err)
 {
     char text[SCOPE_TEXT_SIZE];
-    const struct team *own = teams_of_scope(teams, scope);
-    if (own != NULL && team == NULL)
+    for (uint32_t i = 0; i < api->teams.count && name_of(document) != NULL; i++) {
+        const struct team *team = &api->teams.items[i];
+        if (team_matches(team, name_of(document), tags_of(document)) && !scopes_are_nested(scope, &team->scope))
+            return error_set(err, STATUS_FORBIDDEN, "by its name and tags it belongs to another team, which has %s",
+                             scope_text(&team->scope, text));
+    }
+    return STATUS_OK;
+}
+
+/* A team within the caller's has limits of its own, so moving a job there would free it from those of his. */
+static enum status check_move(const struct team *own, const struct team *team, const struct team *before,
+                              struct error *err)
+{
+    char text[SCOPE_TEXT_SIZE];
+    if (own == NULL || team == own || (team != NULL && team == before))
+        return STATUS_OK;
+    if (team == NULL)
         return error_set(err, STATUS_FORBIDDEN, "it would be outside of your team \"%s\": %s", own->name,
                          scope_text(&own->scope, text));
-    if (team != NULL && team != before && !scopes_are_nested(scope, &team->scope))
-        return error_set(err, STATUS_FORBIDDEN, "its name and tags would put it into another team, which has %s",
-                         scope_text(&team->scope, text));
-    return STATUS_OK;
+    return error_set(err, STATUS_FORBIDDEN, "it would be in the team \"%s\", and your token is for the team \"%s\"",
+                     team->name, own->name);
 }
 
 enum status team_check_entry(const struct api *api, const struct team_entrant *entrant, const struct team **ret_team,
@@ -35,9 +58,11 @@ enum status team_check_entry(const struct api *api, const struct team_entrant *e
         api->teams.count > 0 ? json_parse(entrant->text.data, entrant->text.size, &document, err) : STATUS_OK;
     const struct team *team = team_of_document(&api->teams, document);
     const struct team *before = team_of_document(&api->teams, entrant->stored);
+    if (status == STATUS_OK)
+        status = team_check_author(api, &entrant->caller->scope, document, err);
     cJSON_Delete(document);
     if (status == STATUS_OK)
-        status = check_caller(&api->teams, &entrant->caller->scope, team, before, err);
+        status = check_move(teams_of_scope(&api->teams, &entrant->caller->scope), team, before, err);
     if (status == STATUS_OK) {
         *ret_team = team;
         *ret_is_new = team != NULL && team != before;

@@ -4,14 +4,18 @@
 
 #include "api/job_document.h"
 
+/* FORBIDDEN if the job or notifier is of a team beside the scope. Its commands may run as that team's user. */
+must_use enum status team_check_author(const struct api *api, const struct scope *scope, const cJSON *document,
+                                       struct error *err);
+
 /* A job or notifier that a caller saves. */
 struct team_entrant {
     const struct caller *caller;
     struct bytes text;   /* its new document */
     const cJSON *stored; /* NULL: it is new */
 };
-/* FORBIDDEN if a caller with a scope would put it into the team of others, or out of his own. *ret_team: its team after
- * the change, or NULL. *ret_is_new: it was not in that team before. */
+/* FORBIDDEN if a caller with a scope is no author for it, or would put it into another team than his own. *ret_team:
+ * its team after the change, or NULL. *ret_is_new: it was not in that team before. */
 must_use enum status team_check_entry(const struct api *api, const struct team_entrant *entrant,
                                       const struct team **ret_team, bool *ret_is_new, struct error *err);
 /* FORBIDDEN if the job is due more often than the team allows. */

@@ -150,13 +150,18 @@ const struct team *teams_get(const struct teams *teams, const char *name)
     return NULL;
 }
 
-const struct team *teams_find(const struct teams *teams, const char *job_name, const cJSON *tags)
+bool team_matches(const struct team *team, const char *job_name, const cJSON *tags)
 {
     /* A notifier is in a team by its tags alone, and the backups are in none. */
     const bool is_own =
         strncmp(job_name, NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0 || strcmp(job_name, BACKUP_JOB) == 0;
+    return scope_matches(&team->scope, is_own ? "" : job_name, tags);
+}
+
+const struct team *teams_find(const struct teams *teams, const char *job_name, const cJSON *tags)
+{
     for (uint32_t i = 0; i < teams->count; i++)
-        if (scope_matches(&teams->items[i].scope, is_own ? "" : job_name, tags))
+        if (team_matches(&teams->items[i], job_name, tags))
             return &teams->items[i];
     return NULL;
 }

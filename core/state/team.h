@@ -20,6 +20,8 @@ struct team {
 };
 /* Reads a stored document. False: it is damaged. */
 must_use bool team_read(const cJSON *document, struct team *ret);
+/* `tags` is the JSON object of a job or notifier; NULL: it has none. */
+bool team_matches(const struct team *team, const char *job_name, const cJSON *tags);
 
 /* While there are teams, each leaves so many of a node's places to the others. */
 static inline uint32_t places_kept_from_team(uint32_t places)
@@ -39,7 +41,7 @@ must_use enum status teams_change(struct teams *teams, struct bytes change, bool
 
 /* All of these return NULL for none. */
 const struct team *teams_get(const struct teams *teams, const char *name);
-/* `tags` is the JSON object of a job or notifier; NULL: it has none. */
+/* The first team that matches. */
 const struct team *teams_find(const struct teams *teams, const char *job_name, const cJSON *tags);
 /* The same for a stored job. It reads nothing if there is no team. */
 const struct team *teams_of_job(const struct teams *teams, struct state_view *view, uint64_t serial);

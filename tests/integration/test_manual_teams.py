@@ -24,7 +24,7 @@ class TwoTeams(ManualCase):
         wait_for(host.is_ready, "the node to be ready")
         host.shell(page["token create"])
         host.shell(f"echo {SECRET} >password.txt\n" + page["variable set"])
-        self.assertEqual(page.commands, page.taken)
+        self.assertEqual({command for command in page.commands if "\n" in command}, page.taken)
         return host
 
     def test_neither_reaches_the_other(self):

@@ -84,6 +84,18 @@ class Teams(CtlCase):
         self.problem(self.node.post(JOBS, job("etl-a"), headers=by_name), 403, "FORBIDDEN", "another team")
         self.assertEqual(self.node.post(JOBS, job("mine"), headers=by_tag).status, 201)
         self.problem(self.node.patch(f"{JOBS}/mine", {"tags": {"dept": "money", "env": "prod"}}, headers=by_tag), 403, "FORBIDDEN", "another team")
+        self.problem(self.node.post(JOBS, job("etl-b"), headers=by_tag), 403, "FORBIDDEN", "another team")
+        self.node.create(**job("etl-c"))
+        self.problem(self.node.patch(f"{JOBS}/etl-c", {"command": "id"}, headers=by_name), 403, "FORBIDDEN", "another team")
+        self.problem(self.node.post(f"{JOBS}/etl-c/trigger", {"config": {"command": "id"}}, headers=by_name), 403, "FORBIDDEN", "another team")
+
+    def test_a_narrower_team_is_no_way_out_of_the_limits(self):
+        self.team("web", max_jobs=1)
+        self.team("web-prod", tags={"team": "web", "env": "prod"})
+        mine, prod = self.editor("wide", tags={"team": "web"}), job("prod", tags={"team": "web", "env": "prod"})
+        self.problem(self.node.post(JOBS, prod, headers=mine), 403, "FORBIDDEN", "your token is for the team")
+        self.node.create(**prod)
+        self.assertEqual(self.node.patch(f"{JOBS}/prod", {"command": "false"}, headers=mine).status, 200)
 
     def test_max_jobs(self):
         self.node.create(**job("before"))
