@@ -152,14 +152,14 @@ class Commands(CtlCase):
         jobs = self.file("jobs.yaml", """
 variables: [{name: PORT, value: 8080}, {name: PW, value: s3cret, secret: true}]
 jobs:
-  - {name: a, schedule: "@manually", command: "echo $X", env: {X: "${var:PORT} ${var:PW}"}}
+  - {name: a, schedule: "@manually", command: "echo $X | tr a-z A-Z", env: {X: "${var:PORT} ${var:PW}"}}
 """)
         self.assertEqual(self.ctl("job", "apply", "-f", jobs, "--dry-run")[1], "")
         self.assertIn('variable "PORT" would be created\n  value: 8080\nvariable', self.out("job", "diff", "-f", jobs, code=DIFFERENT))
         self.assertEqual(self.node.get("/api/v1/variables").json["variables"], [])
         self.assertIn('variable "PORT" created', self.out("job", "apply", "-f", jobs))
         self.assertEqual(self.out("job", "apply", "-f", jobs).count("unchanged"), 3)
-        self.assertEqual(run(self.node, "a")["output"], "8080 s3cret\n")
+        self.assertEqual(run(self.node, "a")["output"], "8080 S3CRET\n")
         exported = self.node.work / "export.yaml"
         self.ctl("job", "export", "-f", str(exported))
         text = exported.read_text()
@@ -170,11 +170,11 @@ jobs:
         other = self.file("other.yaml", Path(jobs).read_text().replace("s3cret", "new").replace("8080", "8081"))
         self.assertIn("its secrets may differ", self.ctl("job", "import", "-f", other, code=REFUSED)[1])
         self.ctl("job", "import", "-f", other, "--on-conflict", "replace")
-        self.assertEqual(run(self.node, "a")["output"], "8081 new\n")
+        self.assertEqual(run(self.node, "a")["output"], "8081 NEW\n")
         self.node.delete("/api/v1/jobs/a")
         self.tearDown()
         self.assertNotIn("there is no variable", self.ctl("job", "import", "-f", jobs)[1])
-        self.assertEqual(run(self.node, "a")["output"], "8080 s3cret\n")
+        self.assertEqual(run(self.node, "a")["output"], "8080 S3CRET\n")
 
 
 if __name__ == "__main__":
