@@ -503,6 +503,7 @@ routes:
     summary: Delete a lock; jobs that name it share a capacity of 1
     takes: If-Match
     "204":
+    refuses: 409
   GET /api/v1/pauses:
     id: listPauses
     summary: List the pauses, those that ended in the last 7 days included
@@ -1102,6 +1103,7 @@ types:
     tags?: map of text - absent if it is shared
     holders?: list of ExecutionId
     waiters?: list of ExecutionId - the oldest first
+    other_holders?: integer - runs outside of the scope of the token that hold it; absent if there are none
     version?: integer
     created_at?: time or null
     updated_at?: time or null
@@ -1239,6 +1241,7 @@ types:
     min_interval: duration or null
     user: text or null
     node_tags: map of text
+    warnings?: list of text - in the answer to a change
     version?: integer
     created_at?: time
     updated_at?: time
@@ -1267,6 +1270,7 @@ types:
     updated_at?: time
     updated_by?: text or null
     token?: text - the secret, only in the answer that creates it
+    warnings?: list of text - in the answer that creates it
   TokenPage:
     tokens: list of Token
     next_cursor: text or null
