@@ -7,6 +7,8 @@
 #include "api/api_internal.h"
 #include "base/limits.h"
 
+enum { LANE_PARAMS_MAX = 1024 };
+
 struct check {
     struct check *next;
     struct operation *operation; /* only this file ends it while a check has it */
@@ -54,15 +56,17 @@ static const char *next_executor(const struct api *api)
     return NULL;
 }
 
-/* Moves its checks to the lane, in their order. */
+/* Moves its checks to the lane, in their order, but only as many as the loop can go on with in one turn. */
 static void take_waiting(struct api *api, struct check_lane *lane, const char *executor)
 {
     struct check **to = &lane->running, **at = &api->checks.waiting, *check;
+    size_t params = 0;
     while ((check = *at) != NULL) {
-        if (strcmp(check->executor, executor) != 0) {
+        if (params >= LANE_PARAMS_MAX || strcmp(check->executor, executor) != 0) {
             at = &check->next;
             continue;
         }
+        params += check->params.count;
         *at = check->next;
         check->next = NULL;
         *to = check;
