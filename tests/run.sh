@@ -141,6 +141,8 @@ if [ "$mode" = long ]; then
     check "masks of 64 MiB" env CHRONOS_TEST_OUTPUT_MIB=64 build/tests/test_run_masker
     check "cost of pauses" env CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 CHRONOS_BUILD="$PWD/build" \
         python3 -B tests/integration/test_pauses_of_teams.py Cost
+    check "turns of the loop" env CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 CHRONOS_BUILD="$PWD/build" \
+        python3 -B tests/integration/test_loop.py
     check "disasters" python3 -B tests/integration/faults/run.py --all --fault disasters --minutes 5
     finish
 fi
