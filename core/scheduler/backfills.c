@@ -83,12 +83,11 @@ void backfill_release(struct scheduler *s, const struct id *id)
 
 /* How many slots may begin now. Except under `allow` the job has one run at a time. With placement `all` a slot has a
  * run on each node, and the next one follows when they have ended. */
-static int64_t room_for(struct scheduler *s, const struct job *job, const struct backfill_run *backfill, int64_t now_ms)
+static int64_t room_for(const struct job *job, const struct backfill_run *backfill)
 {
     const struct backfill_row *row = &backfill->row;
-    int64_t ignored, parallel, most;
-    if (backfill->in_flight || row->stopped_ms != 0 || job == NULL || job->schedule == NULL || job->in_flight ||
-        job_is_paused(s, job->serial, now_ms, &ignored))
+    int64_t parallel, most;
+    if (backfill->in_flight || row->stopped_ms != 0 || job == NULL || job->schedule == NULL || job->in_flight)
         return 0;
     if (job->concurrency != CONCURRENCY_ALLOW)
         return job->active == 0 && row->active == 0 ? 1 : 0; /* `active` also counts rounds with steps left */
@@ -146,9 +145,10 @@ void backfills_propose(struct scheduler *s, int64_t now_ms)
         struct backfill_slot slots[BACKFILL_PARALLEL_MAX];
         struct placement_node nodes[COMMAND_NODES_MAX];
         struct job *job = scheduler_job(s, backfill->serial);
-        int64_t room = room_for(s, job, backfill, now_ms);
+        int64_t ignored, room = room_for(job, backfill);
         if (room <= 0 || backfill->row.position >= backfill->row.total ||
-            (demand_is_for_all(job->demand) && nodes_of_all(s, job) == 0))
+            (demand_is_for_all(job->demand) && nodes_of_all(s, job) == 0) ||
+            job_is_paused(s, job->serial, now_ms, &ignored)) /* last, because it reads the job */
             continue;
         nodes_encode(s, nodes);
         struct backfill command = {.step = BACKFILL_GO_ON,
