@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "state/members.h"
 #include "state/resource_rows.h"
+#include "state/selection.h"
 
 /* --- documents --- */
 
@@ -171,13 +172,12 @@ const struct team *teams_of_job(const struct teams *teams, struct state_view *vi
     struct job_spec spec;
     struct job_row row;
     struct error ignored; /* whoever needs the rows reports their damage */
-    cJSON *document = NULL;
     if (teams->count == 0 || state_get_spec(view, serial, &spec, &ignored) != STATUS_OK ||
-        state_get_job(view, &spec.id, &row, &ignored) != STATUS_OK ||
-        json_parse(row.document.data, row.document.size, &document, &ignored) != STATUS_OK)
+        state_get_job(view, &spec.id, &row, &ignored) != STATUS_OK)
         return NULL;
-    const struct team *team = teams_find(teams, spec.name, cJSON_GetObjectItemCaseSensitive(document, "tags"));
-    cJSON_Delete(document);
+    cJSON *tags = document_member_parse(row.document, "tags");
+    const struct team *team = teams_find(teams, spec.name, tags);
+    cJSON_Delete(tags);
     return team;
 }
 
