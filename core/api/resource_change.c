@@ -197,6 +197,12 @@ static bool refuse_with(struct resource_next *next, enum status ignored)
     return false;
 }
 
+/* GET shows a lock that nobody has put at version 0, and a client may send that ETag back. */
+static bool replaces_implied(const struct resource_edit *edit)
+{
+    return edit->type->get_implied != NULL && edit->action == RESOURCE_REPLACE && strcmp(edit->if_match, "\"0\"") == 0;
+}
+
 /* `present` NULL: there is none. */
 static bool check_present(const struct resource_edit *edit, const struct resource *present, struct resource_next *next)
 {
@@ -206,6 +212,8 @@ static bool check_present(const struct resource_edit *edit, const struct resourc
         return refuse_with(next, error_set(err, STATUS_VERSION_MISMATCH,
                                            "there is a %s \"%s\" already, If-None-Match: * asks for none",
                                            edit->type->noun, edit->name));
+    if (present == NULL && replaces_implied(edit))
+        return true;
     if (present == NULL && (edit->action == RESOURCE_REMOVE || edit->if_match[0] != '\0'))
         return refuse_with(next, resource_missing(edit->type, edit->name, err));
     if (edit->if_match[0] == '\0')

@@ -166,6 +166,18 @@ class Owners(CtlCase):
         wait_for(lambda: self.ask("b", "GET", "locks/it", 200)["holders"] == [run], "the run to hold the lock")
         self.ask("a", "GET", "locks/it", 404)
 
+    def hold(self, name, tags):
+        self.node.create(**job(name, tags, command="sleep 60", locks=["it"]))
+        run = self.node.trigger(name)["id"]
+        wait_for(lambda: self.send("root", "GET", "locks/it").json.get("holders") == [run], "the run to hold the lock")
+
+    def test_a_held_lock_can_be_set_for_the_first_time(self):
+        self.hold("of-a", A)
+        self.by("a", "lock", "set", "it", "2")
+        lock = self.ask("a", "GET", "locks/it", 200)
+        self.assertEqual((lock["capacity"], lock["tags"]), (2, A))
+        self.assertEqual(self.node.put("/api/v1/locks/it", {}, headers={"If-Match": '"0"'}).status, 412)
+
     def test_the_node_checks_variables_when_a_run_starts(self):
         self.ask("a", "PUT", "variables/it", 201, {"value": "of a"})
         self.ask("root", "PUT", "variables/later", 201, {"value": "!"})
