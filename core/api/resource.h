@@ -31,6 +31,7 @@ enum resource_review {
     REVIEW_TAGS = 1,    /* the jobs that name it have its tags */
     REVIEW_READERS = 2, /* no config with an option for administrators reads the variable */
     REVIEW_SHARE = 4,   /* the caller's scope may have one more */
+    REVIEW_UNUSED = 8,  /* no job names it */
 };
 
 struct resource_edit {

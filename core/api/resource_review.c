@@ -255,6 +255,8 @@ enum status resource_review(void *data, struct state_view *view, struct buffer *
         status = check_runs(edit, view, err);
     if ((edit->reviews & REVIEW_TAGS) != 0 && status == STATUS_OK)
         status = check_tags(edit, view, err);
+    if ((edit->reviews & REVIEW_UNUSED) != 0 && status == STATUS_OK)
+        status = resource_check_unused(view, edit->type->scoped_as, edit->name, &edit->caller->scope, err);
     if ((edit->reviews & REVIEW_SHARE) != 0 && status == STATUS_OK)
         status = check_share(edit, view, err);
     return status;

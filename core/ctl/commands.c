@@ -609,7 +609,7 @@ static const struct command commands[] = {
      "Example:\n"
      "  chronosctl lock set database 3\n"},
     {"lock", "delete", "LOCK...", 1, ARGUMENTS_MAX, NULL, run_resource_delete, "Delete locks",
-     "Jobs that name a deleted lock still share it, one run at a time.\n"
+     "Jobs that name a deleted lock still share it, one run at a time. A lock with tags is not deleted while jobs name it.\n"
      "\n"
      "Example:\n"
      "  chronosctl lock delete database\n"},

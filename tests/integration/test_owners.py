@@ -178,6 +178,16 @@ class Owners(CtlCase):
         self.assertEqual((lock["capacity"], lock["tags"]), (2, A))
         self.assertEqual(self.node.put("/api/v1/locks/it", {}, headers={"If-Match": '"0"'}).status, 412)
 
+    def test_a_lock_with_tags_stays_while_jobs_name_it(self):
+        self.ask("a", "PUT", "locks/it", 201, {})
+        self.ask("root", "PUT", "locks/shared", 201, {})
+        self.node.create(**job("of-a", A, locks=["it", "shared"]))
+        for who in ("a", "root"):
+            self.ask(who, "DELETE", "locks/it", 409, says="a job names the lock: of-a")
+        self.ask("root", "DELETE", "locks/shared", 204)
+        self.ask("a", "DELETE", "jobs/of-a", 204)
+        self.ask("a", "DELETE", "locks/it", 204)
+
     def test_the_node_checks_variables_when_a_run_starts(self):
         self.ask("a", "PUT", "variables/it", 201, {"value": "of a"})
         self.ask("root", "PUT", "variables/later", 201, {"value": "!"})
