@@ -34,6 +34,17 @@ static bool is_name(const char *text)
     return size >= 1 && size <= JOB_NAME_MAX && strspn(text, allowed) == size;
 }
 
+/* Not in a dry run, because the same file may set the lock first. */
+static void warn_of_shared_lock(const struct reading *r, const struct job_user *user, const char *name)
+{
+    if (user->scope == NULL || scope_is_all(user->scope) || r->defaults->is_dry_run ||
+        !job_use_is_new_implied_lock(user, name))
+        return;
+    const bool may_set = user->scope->name_prefix[0] == '\0' && r->defaults->feature_level >= 3;
+    job_warnings_add(&r->job->warnings, "/locks", "nobody has set the lock \"%s\", so all jobs share it%s%s%s", name,
+                     may_set ? "; chronosctl lock set " : "", may_set ? name : "", may_set ? " makes it yours" : "");
+}
+
 /* Calendars and notifiers must exist. Apply checks calendars again. */
 static void check_use(const struct reading *r, const char *key, const char *name, const char *pointer)
 {
@@ -49,6 +60,8 @@ static void check_use(const struct reading *r, const char *key, const char *name
                           : kind == RESOURCE_NOTIFIER ? scheduler_has_notifier(scheduler, name)
                                                       : true;
     struct error err;
+    if (kind == RESOURCE_LOCK)
+        warn_of_shared_lock(r, &user, name);
     if (!is_known)
         field_errors_add(r->fields->errors, pointer, "there is no %s \"%s\"", resource_kind_name(kind), name);
     else if (job_use_check(&user, kind, name, &err) != STATUS_OK)

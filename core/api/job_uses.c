@@ -26,10 +26,10 @@ static enum status read_document(struct state_view *view, enum resource_kind kin
     return json_parse(document.data, document.size, ret, err);
 }
 
-static bool named_notifier_before(const struct job_user *user, const char *name)
+static bool named_before(const struct job_user *user, const char *list, const char *name)
 {
     const cJSON *item;
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(user->stored, "notify"))
+    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(user->stored, list))
         if (cJSON_IsString(item) && strcmp(item->valuestring, name) == 0)
             return true;
     return false;
@@ -48,7 +48,7 @@ static enum status lacks_tags(enum resource_kind kind, const char *name, const c
 static bool may_notify(const struct job_user *user, const struct scope *scope, struct state_view *view,
                        const char *name, const cJSON *notifier)
 {
-    if (!named_notifier_before(user, name))
+    if (!named_before(user, "notify", name))
         return scope_is_all(scope) && !notifier_is_of_team(view, notifier);
     return tags_include(user->tags, resource_tags(notifier)) ||
            !tags_include(resource_tags(user->stored), resource_tags(notifier)) || !notifier_is_of_team(view, notifier);
@@ -86,4 +86,17 @@ enum status job_use_check(const struct job_user *user, enum resource_kind kind, 
     state_view_end(&view);
     cJSON_Delete(document);
     return status;
+}
+
+bool job_use_is_new_implied_lock(const struct job_user *user, const char *name)
+{
+    struct state_view view;
+    struct resource_row row;
+    struct error ignored; /* job_use_check reports it */
+    if (user->state == NULL || named_before(user, "locks", name) ||
+        state_view_begin(user->state, &view, &ignored) != STATUS_OK)
+        return false;
+    const enum status status = state_get_resource(&view, RESOURCE_LOCK, name, &row, &ignored);
+    state_view_end(&view);
+    return status == STATUS_NOT_FOUND;
 }

@@ -18,5 +18,7 @@ struct job_user {
  * that nobody has put is shared. */
 must_use enum status job_use_check(const struct job_user *user, enum resource_kind kind, const char *name,
                                    struct error *err);
+/* Whether the job names, for the first time, a lock that nobody has put. */
+bool job_use_is_new_implied_lock(const struct job_user *user, const char *name);
 
 #endif

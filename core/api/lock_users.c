@@ -26,6 +26,19 @@ enum status lock_holders_read(struct state_view *view, const char *lock, struct 
                             collect_holder, ret, err);
 }
 
+enum status lock_count_others(struct state_view *view, const char *lock, const struct scope *scope, uint32_t *ret,
+                              struct error *err)
+{
+    static _Thread_local struct lock_holders holders;
+    *ret = 0;
+    if (scope_is_all(scope))
+        return STATUS_OK;
+    enum status status = lock_holders_read(view, lock, &holders, err);
+    for (uint32_t i = 0; i < holders.count && status == STATUS_OK; i++)
+        *ret += !scope_has_run(view, &holders.ids[i], scope);
+    return status;
+}
+
 /* --- the locks of one run --- */
 
 struct run_locks {

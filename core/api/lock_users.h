@@ -12,6 +12,9 @@ struct lock_holders {
 };
 must_use enum status lock_holders_read(struct state_view *view, const char *lock, struct lock_holders *ret,
                                        struct error *err);
+/* Counts the holders outside of the scope. */
+must_use enum status lock_count_others(struct state_view *view, const char *lock, const struct scope *scope,
+                                       uint32_t *ret, struct error *err);
 
 /* Each lock that one of the oldest SCAN_ROWS_MAX open runs in the scope holds or waits for, by name and then by run. */
 struct lock_uses {

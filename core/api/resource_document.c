@@ -9,8 +9,8 @@
 #include "schedule/calendar.h"
 
 static const char *const nothing[] = {NULL};
-const char *const resource_answer_names[] = {"name",  "id",      "version", "created_at", "updated_at", "updated_by",
-                                             "state", "holders", "waiters", "health",     NULL};
+const char *const resource_answer_names[] = {"name",  "id",      "version", "created_at", "updated_at",    "updated_by",
+                                             "state", "holders", "waiters", "health",     "other_holders", NULL};
 
 void resource_check_name(const struct fields *fields, const char *name)
 {

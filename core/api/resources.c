@@ -97,6 +97,11 @@ static enum status add_users(struct json_writer *w, struct state_view *view, con
     if (!reader->is_old_chronosctl)
         write_ids(w, "waiters", uses, name, true);
     free(own.items);
+    uint32_t others = 0;
+    if (status == STATUS_OK && !reader->is_old_chronosctl)
+        status = lock_count_others(view, name, &reader->scope, &others, err);
+    if (others > 0)
+        json_member_int(w, "other_holders", others);
     return status;
 }
 

@@ -49,6 +49,18 @@ static void joined_cell(struct table *table, const cJSON *object, const char *me
     buffer_deinit(&text);
 }
 
+static void holders_cell(struct table *table, const cJSON *lock)
+{
+    const int64_t others = member_int(lock, "other_holders", 0);
+    struct buffer text;
+    buffer_init(&text, CELL_TEXT_MAX);
+    if (others > 0) /* first, because a long cell is cut */
+        buffer_appendf(&text, "%" PRId64 " outside of your scope", others);
+    append_joined(&text, cJSON_GetObjectItemCaseSensitive(lock, "holders"));
+    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
+    buffer_deinit(&text);
+}
+
 /* "MON-FRI 22:00-06:00, 12:00-13:00" */
 static void weekly_cell(struct table *table, const cJSON *calendar)
 {
@@ -94,7 +106,7 @@ static void add_row(struct invocation *invocation, struct table *table, enum kin
         table_cell(table, CELL_PLAIN, member_string(row, "timezone"));
     } else if (kind == KIND_LOCK) {
         table_cellf(table, CELL_PLAIN, "%" PRId64, member_int(row, "capacity", 1));
-        joined_cell(table, row, "holders", NULL);
+        holders_cell(table, row);
         joined_cell(table, row, "waiters", NULL);
     } else if (kind == KIND_VARIABLE) {
         table_cell(table, CELL_PLAIN, member_string(row, "value"));

@@ -188,6 +188,19 @@ class Owners(CtlCase):
         self.ask("a", "DELETE", "jobs/of-a", 204)
         self.ask("a", "DELETE", "locks/it", 204)
 
+    def test_a_lock_that_nobody_has_set_is_shared(self):
+        self.hold("of-a", A)
+        self.assertIn("chronosctl lock set it makes it yours", self.ask("b", "POST", "jobs", 201, job("of-b", B, locks="it"))["warnings"][0])
+        self.assertNotIn("warnings", self.ask("b", "PATCH", "jobs/of-b", 200, {"description": "the same lock"}))
+        self.assertNotIn("warnings", self.ask("all", "POST", "jobs", 201, job("of-all", {}, locks=["it"])))
+        self.node.trigger("of-b")
+        lock = self.ask("b", "GET", "locks/it", 200)
+        self.assertEqual((lock["holders"], lock["other_holders"]), ([], 1))
+        self.assertIn("1 outside of your scope", self.by("b", "lock", "list")[0])
+        self.assertNotIn("other_holders", self.ask("a", "GET", "locks/it", 200))
+        old = {"Authorization": f"Bearer {self.tokens['b']}", "User-Agent": "chronosctl/0.2.0"}
+        self.assertNotIn("other_holders", self.node.get("/api/v1/locks/it", headers=old).json)
+
     def test_the_node_checks_variables_when_a_run_starts(self):
         self.ask("a", "PUT", "variables/it", 201, {"value": "of a"})
         self.ask("root", "PUT", "variables/later", 201, {"value": "!"})
