@@ -107,6 +107,59 @@ static void write_document(struct resource_edit *edit, struct field_errors *erro
     json_object_end(&w);
 }
 
+/* --- warnings --- */
+
+/* It compares the texts, because a look-up of a user can block. */
+static bool is_allowed_user(const struct config *config, const char *user)
+{
+    const cJSON *shell = cJSON_GetObjectItemCaseSensitive(config->executors.options, "shell"), *item;
+    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(shell, "allowed_users")) {
+        char number[32];
+        (void)snprintf(number, sizeof number, "%d", item->valueint); /* fits */
+        if (strcmp(cJSON_IsString(item) ? item->valuestring : number, user) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool has_node_tags(const struct node_row *node, const struct team *team)
+{
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < team->node_tag_count; i++)
+        for (uint32_t k = 0; k < node->tag_count; k++)
+            found += strcmp(team->node_tags[i], node->tags[k]) == 0;
+    return found == team->node_tag_count;
+}
+
+static bool has_member(const struct api *api, struct state_view *view, const struct team *team)
+{
+    struct cluster_status status;
+    struct node_row node;
+    struct error ignored; /* a node without a readable row gets no runs */
+    cluster_status_get(api->config.cluster, &status);
+    for (uint32_t i = 0; i < status.member_count; i++)
+        if (state_get_node(view, status.members[i].name, &node, &ignored) == STATUS_OK && has_node_tags(&node, team))
+            return true;
+    return false;
+}
+
+static void warn_of_nodes(struct resource_edit *edit, struct state_view *view)
+{
+    struct team team;
+    cJSON *document = cJSON_ParseWithLength(edit->written.data, edit->written.size);
+    const bool is_read = document != NULL && team_read(document, &team);
+    cJSON_Delete(document);
+    if (is_read && team.user[0] != '\0' && !is_allowed_user(edit->api->config.config, team.user))
+        job_warnings_add(&edit->warnings, "/user",
+                         "\"%s\" is not in executors.shell.allowed_users of this node, so the team's commands fail "
+                         "here; add it on each node of the team, and restart the node",
+                         team.user);
+    if (is_read && team.node_tag_count > 0 && !has_member(edit->api, view, &team))
+        job_warnings_add(
+            &edit->warnings, "/node_tags",
+            "no node has all of these tags, so the team's runs cannot start; see cluster.tags of the nodes");
+}
+
 /* --- the type --- */
 
 static enum status get_team(struct state_view *view, const char *name, struct resource *ret, struct error *err)
@@ -117,17 +170,19 @@ static enum status get_team(struct state_view *view, const char *name, struct re
 static void build_team(struct resource_edit *edit, struct state_view *view, const struct resource *present,
                        struct buffer *command, struct resource_next *next)
 {
-    (void)view;
     if (cluster_feature_level(edit->api->config.cluster) < LEVEL_ROUNDS) {
         resource_refuse(next, error_set(&next->err, STATUS_INVALID, "a team " JOB_NEEDS_LEVEL_3), false);
         return;
     }
     if (edit->action != RESOURCE_REMOVE)
         write_document(edit, &next->errors);
-    if (next->errors.count > 0)
+    if (next->errors.count > 0) {
         resource_refuse(next, STATUS_INVALID, false);
-    else
-        resource_put_written(edit, RESOURCE_TEAM, present, command, next);
+        return;
+    }
+    if (edit->action != RESOURCE_REMOVE)
+        warn_of_nodes(edit, view);
+    resource_put_written(edit, RESOURCE_TEAM, present, command, next);
 }
 
 static bool exists_for(struct state_view *view, struct bytes document, const struct scope *scope)

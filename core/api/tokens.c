@@ -9,6 +9,7 @@
 #include "api/resource_document.h"
 #include "base/clock.h"
 #include "base/logging.h"
+#include "state/members.h"
 
 #define HOUR_MS INT64_C(3600000)
 #define NAME_KEPT_MS ((int64_t)IDEMPOTENCY_KEPT_HOURS * HOUR_MS)
@@ -64,6 +65,28 @@ static enum role read_role(const struct fields *fields)
     return role;
 }
 
+/* Whether teams use the key of the tag "key=value", and none has this value. */
+static bool misses_teams(const struct teams *teams, const char *tag)
+{
+    bool has_key = false;
+    for (uint32_t i = 0; i < teams->count; i++) {
+        const struct bytes tags = {teams->items[i].scope.tags, teams->items[i].scope.tags_size};
+        if (texts_have(tags, tag))
+            return false;
+        for (const char *other = NULL; (other = texts_next(tags, other)) != NULL;)
+            has_key = has_key || strncmp(other, tag, strcspn(tag, "=") + 1) == 0;
+    }
+    return has_key;
+}
+
+static void warn_of_tags(struct resource_edit *edit, const struct scope *scope)
+{
+    for (const char *tag = NULL; (tag = texts_next((struct bytes){scope->tags, scope->tags_size}, tag)) != NULL;)
+        if (misses_teams(&edit->api->teams, tag))
+            job_warnings_add(&edit->warnings, "/tags", "no team has the tag %s; compare it with chronosctl team list",
+                             tag);
+}
+
 /* False: `errors` has the reasons. */
 static bool write_document(struct resource_edit *edit, struct field_errors *errors)
 {
@@ -86,6 +109,7 @@ static bool write_document(struct resource_edit *edit, struct field_errors *erro
         field_refuse(&fields, "role", "an administrator has no scope; leave out tags and name_prefix");
     if (errors->count > 0)
         return false;
+    warn_of_tags(edit, &scope);
     token_generate(edit->secret);
     if (token_digest((struct bytes){edit->secret, strlen(edit->secret)}, digest, &err) != STATUS_OK) {
         field_errors_add(errors, "", "%s", err.message);

@@ -340,9 +340,11 @@ static int delete_one(struct invocation *invocation, enum kind kind, const char 
 int run_resource_delete(struct invocation *invocation)
 {
     enum kind kind = resource_kind(invocation);
+    const char *what =
+        kind == KIND_TEAM ? "deleted; its jobs stay, without its limits, and run as the jobs' user" : "deleted";
     int code = EXIT_CODE_OK;
     for (size_t i = 0; i < invocation->arguments.operand_count; i++) {
-        int one = delete_one(invocation, kind, invocation->arguments.operands[i], "deleted");
+        int one = delete_one(invocation, kind, invocation->arguments.operands[i], what);
         code = code == EXIT_CODE_OK ? one : code;
     }
     return code;

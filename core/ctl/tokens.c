@@ -116,6 +116,7 @@ static int create(struct invocation *invocation, const cJSON *token, int file, c
     if (code == EXIT_CODE_OK && file < 0 && invocation->format != FORMAT_TABLE && invocation->format != FORMAT_NAME &&
         cJSON_AddStringToObject(answer, "token", text) == NULL)
         code = no_memory();
+    show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
     if (code == EXIT_CODE_OK)
         code = show_created(invocation, answer, file < 0 ? text : NULL);
     cJSON_Delete(secret);

@@ -24,7 +24,7 @@ class Teams(CtlCase):
         tokens = cls.node.work / "tokens"
         tokens.write_text(f"root:{hashlib.sha256(ROOT_TOKEN.encode()).hexdigest()}\n")
         tokens.chmod(0o600)
-        cls.node.config = f"auth: {{tokens_file: {tokens}}}\ncluster: {{tags: {{zone: a}}}}\n"
+        cls.node.config = f"auth: {{tokens_file: {tokens}}}\ncluster: {{tags: {{zone: a}}}}\nexecutors: {{shell: {{allowed_users: [web-jobs]}}}}\n"
         cls.node.headers = {"Authorization": f"Bearer {ROOT_TOKEN}"}
         cls.node.start()
 
@@ -120,6 +120,14 @@ class Teams(CtlCase):
         lines = "".join(json.dumps(job(f"line-{i}")) + "\n" for i in range(30))
         self.node.post(JOBS + ":import", lines, headers={"Content-Type": "application/x-ndjson"})
         self.assertEqual(len(self.node.get(JOBS + "?tag.team=web").json["jobs"]), 24)
+
+    def test_warnings_for_administrators(self):
+        self.assertEqual(self.admin("team", "set", "web", "--user", "web-jobs", "--node-tag", "zone=a")[1], "")
+        self.assertIn('"wbe-jobs" is not in executors.shell.allowed_users', self.admin("team", "set", "data", "--user", "wbe-jobs")[1])
+        self.assertIn("no node has all of these tags", self.admin("team", "set", "web", "--node-tag", "disk=ssd")[1])
+        self.assertIn("no team has the tag team=wbe", self.admin("token", "create", "typo", "--role", "editor", "--tag", "team=wbe")[1])
+        self.assertNotIn("warning", self.admin("token", "create", "right", "--role", "editor", "--tag", "team=web", "--tag", "te=x")[1])
+        self.assertIn("its jobs stay", self.admin("team", "delete", "web")[0])
 
     def test_min_interval(self):
         self.node.create(**job("before", "@every 1h", enabled=False))
