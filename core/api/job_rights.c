@@ -2,6 +2,7 @@
 
 #include "api/job_scope.h"
 #include "api/jobs.h"
+#include "api/resource_scope.h"
 #include "base/json_members.h"
 
 static enum status refuse_option(const char *option, struct error *err)
@@ -60,6 +61,18 @@ static enum status check_scope(const struct caller *caller, const cJSON *documen
                      scope_text(&caller->scope, scope));
 }
 
+static enum status check_new_scope(const struct caller *caller, const cJSON *document, struct error *err)
+{
+    char text[SCOPE_TEXT_SIZE], flags[SCOPE_TEXT_SIZE];
+    struct scope by_tags = caller->scope;
+    by_tags.name_prefix[0] = '\0';
+    if (scope_owns(&by_tags, resource_tags(document)))
+        return check_scope(caller, document, "the job would be", err);
+    return error_set(err, STATUS_FORBIDDEN,
+                     "the job would be outside of the scope of your token: %s; give it these tags (%s)",
+                     scope_text(&caller->scope, text), scope_tag_flags(&caller->scope, flags));
+}
+
 enum status job_rights_check(const struct api *api, const struct caller *caller, struct bytes text, const cJSON *stored,
                              struct error *err)
 {
@@ -70,7 +83,7 @@ enum status job_rights_check(const struct api *api, const struct caller *caller,
     if (status != STATUS_OK)
         return status;
     const char *option = restricted_option(api, document);
-    status = check_scope(caller, document, "the job would be", err);
+    status = check_new_scope(caller, document, err);
     if (status == STATUS_OK)
         status = check_unchanged(option != NULL ? option : restricted_option(api, stored), document, stored, err);
     cJSON_Delete(document);

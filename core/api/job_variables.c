@@ -47,9 +47,8 @@ static void check_use(const struct search *search, const char *name)
         return;
     if (status == STATUS_NOT_FOUND)
         status = error_set(
-            &err, status,
-            "there is no variable \"%.128s\"; set it first, or write $${var:%.128s} for an expansion of the shell",
-            name, name);
+            &err, status, "there is no variable \"%.128s\"; %s, or write $${var:%.128s} for an expansion of the shell",
+            name, search->warnings != NULL ? "the real request fails unless you set it first" : "set it first", name);
     if (search->warnings != NULL && status == STATUS_NOT_FOUND) {
         place_of(search->param, place);
         (void)snprintf(pointer, sizeof pointer, "/config%s", place); /* fits */

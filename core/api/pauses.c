@@ -6,6 +6,7 @@
 #include "api/pause_reach.h"
 #include "api/resource.h"
 #include "api/resource_document.h"
+#include "api/resource_scope.h"
 #include "state/selection.h"
 
 static const uint8_t pause_front = RESOURCE_PAUSE;
@@ -55,13 +56,13 @@ static bool check_jobs(const struct resource_edit *edit, struct state_view *view
     return next->errors.count == 0 || resource_refuse(next, STATUS_INVALID, false);
 }
 
-static bool refuse_reach(const struct resource_edit *edit, struct resource_next *next)
+static bool refuse_reach(const struct resource_edit *edit, const char *advice, struct resource_next *next)
 {
     char scope[SCOPE_TEXT_SIZE];
     return resource_refuse(
         next,
-        error_set(&next->err, STATUS_FORBIDDEN, "the pause concerns jobs outside of the scope of your token: %s",
-                  scope_text(&edit->caller->scope, scope)),
+        error_set(&next->err, STATUS_FORBIDDEN, "the pause concerns jobs outside of the scope of your token: %s%s",
+                  scope_text(&edit->caller->scope, scope), advice),
         false);
 }
 
@@ -70,8 +71,14 @@ static bool check_tags(const struct resource_edit *edit, struct resource_next *n
 {
     const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(edit->body, "jobs");
     const cJSON *tags = cJSON_GetObjectItemCaseSensitive(edit->body, "tags");
-    return cJSON_GetArraySize(jobs) > 0 || pause_tags_are_within(tags, &edit->caller->scope) ||
-           refuse_reach(edit, next);
+    const struct scope *scope = &edit->caller->scope;
+    char flags[SCOPE_TEXT_SIZE], advice[SCOPE_TEXT_SIZE + 32];
+    if (cJSON_GetArraySize(jobs) > 0 || pause_tags_are_within(tags, scope))
+        return true;
+    if (scope->name_prefix[0] != '\0')
+        return refuse_reach(edit, "; name the jobs", next);
+    (void)snprintf(advice, sizeof advice, "; %s pauses all of your jobs", scope_tag_flags(scope, flags)); /* fits */
+    return refuse_reach(edit, advice, next);
 }
 
 /* Apply checks it again, for requests that come at the same time. */
@@ -154,7 +161,7 @@ static bool check_end(const struct resource_edit *edit, struct state_view *view,
         return true;
     if (!pause_owner_read(document_member(document, "owner"), &owner) ||
         pause_reach_of_document(view, &edit->caller->scope, document) != PAUSE_WITHIN)
-        return refuse_reach(edit, next);
+        return refuse_reach(edit, "", next);
     return !owner.is_administrator ||
            resource_refuse(next,
                            error_set(&next->err, STATUS_FORBIDDEN,

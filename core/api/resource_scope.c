@@ -1,5 +1,8 @@
 #include "api/resource_scope.h"
 
+#include <stdio.h>
+#include <string.h>
+
 const cJSON *resource_tags(const cJSON *document)
 {
     const cJSON *tags = cJSON_GetObjectItemCaseSensitive(document, "tags");
@@ -38,4 +41,13 @@ bool tags_include(const cJSON *of_job, const cJSON *of_resource)
         if (!cJSON_Compare(tag, cJSON_GetObjectItemCaseSensitive(of_job, tag->string), true))
             return false;
     return true;
+}
+
+const char *scope_tag_flags(const struct scope *scope, char out[SCOPE_TEXT_SIZE])
+{
+    size_t used = 0;
+    out[0] = '\0';
+    for (size_t at = 0; at < scope->tags_size && used < SCOPE_TEXT_SIZE; at += strlen(scope->tags + at) + 1)
+        used += (size_t)snprintf(out + used, SCOPE_TEXT_SIZE - used, "%s--tag %s", at > 0 ? " " : "", scope->tags + at);
+    return out;
 }

@@ -15,5 +15,7 @@ bool scope_sees(const struct scope *scope, const cJSON *tags);
 bool scope_sees_resource(struct state_view *view, struct bytes document, const struct scope *scope);
 /* Whether the tags of a job include those of a resource. */
 bool tags_include(const cJSON *of_job, const cJSON *of_resource);
+/* Writes the scope's tags as "--tag team=web --tag env=prod", and returns `out`. A long list is cut. */
+const char *scope_tag_flags(const struct scope *scope, char out[SCOPE_TEXT_SIZE]);
 
 #endif

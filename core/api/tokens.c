@@ -284,9 +284,26 @@ void handle_token_create(void *arg, const struct http_request *request, const st
     resource_change(arg, request, &tokens, RESOURCE_CREATE, (struct bytes){NULL, 0});
 }
 
+/* "There is no token" would read as "it is withdrawn already". */
+static enum status check_not_of_file(struct api *api, struct bytes text, struct error *err)
+{
+    char name[JOB_NAME_TEXT_SIZE];
+    if (!resource_name_read(text, name) || api->tokens == NULL || !tokens_have_name(api->tokens, name) ||
+        token_table_get(&api->issued, name) != NULL)
+        return STATUS_OK;
+    return error_set(err, STATUS_NOT_FOUND,
+                     "the token \"%s\" is still valid, because it is in auth.tokens_file; on every node, delete its "
+                     "line and run systemctl reload chronos",
+                     name);
+}
+
 void handle_token_delete(void *arg, const struct http_request *request, const struct route_match *match)
 {
-    resource_change(arg, request, &tokens, RESOURCE_REMOVE, match->params[0]);
+    struct error err;
+    if (check_not_of_file(arg, match->params[0], &err) != STATUS_OK)
+        answer_error(arg, request->token, request->request_id, &err);
+    else
+        resource_change(arg, request, &tokens, RESOURCE_REMOVE, match->params[0]);
 }
 
 /* --- commands without a request --- */

@@ -315,6 +315,14 @@ class Owners(CtlCase):
 
     # --- chronosctl ---
 
+    def test_refusals_say_what_to_do(self):
+        create = ("job", "create", "--name", "one", "--schedule", "@manually", "--command", "true")
+        self.assertIn("(--tag team=a --tag stage=prod)", self.by("a-prod", *create, code=REFUSED)[1])
+        self.assertNotIn("--tag", self.by("prefix", *create, code=REFUSED)[1])
+        self.assertIn("--tag team=a pauses all", self.by("a", "pause", "set", "--all", code=REFUSED)[1])
+        self.assertIn("still valid, because it is in auth.tokens_file", self.by("root", "token", "revoke", "root", code=NOT_FOUND)[1])
+        self.assertIn("the real request fails", self.by("root", *create, "--env", "P=${var:none}", "--dry-run")[1])
+
     def test_warnings(self):
         self.assertIn("another store", self.by("a", "notifier", "set", "it", "--webhook", "http://127.0.0.1:1/", "--header", "X-Key: ${vault:x}")[1])
         self.assertEqual(self.by("a", "variable", "set", "it", "plain")[1], "")
