@@ -17,7 +17,8 @@ struct applying {
     struct manifest_item *item;
     const char *name;
     bool dry_run;
-    cJSON *plan; /* NULL: print the result */
+    cJSON *plan;   /* NULL: print the result */
+    bool *is_full; /* set if max_jobs of its team refuses a job */
 };
 
 static struct item_request request_of(const struct applying *applying, struct request request, bool dry_run)
@@ -36,6 +37,19 @@ static int plan(const struct applying *applying, cJSON *present, cJSON *wanted, 
     return EXIT_CODE_REFUSED;
 }
 
+static int read_answer(struct invocation *invocation, const struct applying *applying, struct response *response,
+                       cJSON **ret)
+{
+    static const char mark[] = " and max_jobs is ";
+    const char *label = applying->item->label;
+    if (response->status >= 200 && response->status <= 299)
+        return rest_parse(invocation, label, response, ret);
+    if (response->status == 403 && response->body.size > 0 &&
+        memmem(response->body.data, response->body.size, mark, sizeof mark - 1) != NULL)
+        *applying->is_full = true;
+    return problem_report(&invocation->arguments, label, client_server(invocation->client), response);
+}
+
 /* Jobs are created by POST, which is sent once; the rest by PUT. */
 static int create(struct invocation *invocation, const struct applying *applying, const char *path)
 {
@@ -47,7 +61,12 @@ static int create(struct invocation *invocation, const struct applying *applying
                                     .repeatable = applying->dry_run,
                                     .once = is_job && !applying->dry_run};
     const struct item_request what = request_of(applying, request, applying->dry_run);
-    int code = manifest_send_json(invocation, &what, &answer, NULL, &is_cut);
+    struct response response;
+    struct error err;
+    if (manifest_send(invocation, &what, &response, &is_cut, &err) != STATUS_OK)
+        return complain_error(item->label, &err);
+    int code = read_answer(invocation, applying, &response, &answer);
+    response_deinit(&response);
     if (code != EXIT_CODE_OK)
         return code;
     item->is_coming = applying->dry_run;
@@ -168,13 +187,14 @@ static int apply_try(struct invocation *invocation, const struct applying *apply
 }
 
 static int apply_item(struct invocation *invocation, const struct manifest *manifest, struct manifest_item *item,
-                      cJSON *plan)
+                      cJSON *plan, bool *is_full)
 {
     struct applying applying = {.manifest = manifest,
                                 .item = item,
                                 .name = member_string(item->json, "name"),
                                 .dry_run = plan != NULL || arguments_switch(&invocation->arguments, "dry-run", false),
-                                .plan = plan};
+                                .plan = plan,
+                                .is_full = is_full};
     int code = EXIT_CODE_OK;
     bool again = true;
     for (int i = 1; i <= APPLY_TRIES && again && code == EXIT_CODE_OK; i++) {
@@ -184,18 +204,36 @@ static int apply_item(struct invocation *invocation, const struct manifest *mani
     return code;
 }
 
-int apply_manifest(struct invocation *invocation, struct manifest *manifest, cJSON *plan)
+static int apply_items(struct invocation *invocation, struct manifest *manifest, cJSON *plan, bool *is_full)
 {
     int code = manifest_sort_for_server(invocation, manifest);
     if (code != EXIT_CODE_OK)
         return code;
     for (size_t i = 0; i < manifest->count && code != EXIT_CODE_UNREACHABLE; i++) {
-        int one = apply_item(invocation, manifest, &manifest->items[i], plan);
+        int one = apply_item(invocation, manifest, &manifest->items[i], plan, is_full);
         code = one == EXIT_CODE_UNREACHABLE || code == EXIT_CODE_OK ? one : code;
         int printed = invocation_print(invocation); /* shows the result at once, even if a later job takes long */
         code = code == EXIT_CODE_OK ? printed : code;
     }
     return code;
+}
+
+int apply_manifest(struct invocation *invocation, struct manifest *manifest, cJSON *plan)
+{
+    bool is_full = false;
+    return apply_items(invocation, manifest, plan, &is_full);
+}
+
+/* The user decides, because the server may refuse the new jobs for another reason once the old ones are gone. */
+static void explain_kept(const cJSON *jobs, bool is_full)
+{
+    const cJSON *job;
+    complain(NULL, "no job was deleted, because not every job of the files could be applied");
+    if (!is_full)
+        return;
+    cJSON_ArrayForEach(job, jobs)
+        complain(NULL, "job \"%s\" is in no file and stays beside the new jobs", member_string(job, "name"));
+    complain(NULL, "these jobs count for max_jobs: delete them with chronosctl job delete JOB..., then apply again");
 }
 
 /* The list of jobs to delete is made first, so that a "no" changes nothing. */
@@ -205,11 +243,12 @@ static int apply_and_prune(struct invocation *invocation, struct manifest *manif
     int code = prune_choose(invocation, manifest, &jobs);
     if (code != EXIT_CODE_OK)
         return code;
-    code = apply_manifest(invocation, manifest, NULL);
+    bool is_full = false;
+    code = apply_items(invocation, manifest, NULL, &is_full);
     if (code == EXIT_CODE_OK)
         code = prune_delete(invocation, jobs);
     else if (jobs->child != NULL)
-        complain(NULL, "no job was deleted, because not every job of the files could be applied");
+        explain_kept(jobs, is_full);
     cJSON_Delete(jobs);
     return code;
 }

@@ -129,6 +129,14 @@ class Teams(CtlCase):
         self.assertNotIn("warning", self.admin("token", "create", "right", "--role", "editor", "--tag", "team=web", "--tag", "te=x")[1])
         self.assertIn("its jobs stay", self.admin("team", "delete", "web")[0])
 
+    def test_prune_names_the_way_out_of_max_jobs(self):
+        self.node.create(**job("old"))
+        self.team("web", max_jobs=2)
+        apply = ("job", "apply", "-f", self.file("new.json", json.dumps([job("a"), job("b")])), "--prune", "--tag", "team=web", "--yes")
+        self.assertRegex(self.admin(*apply, code=REFUSED)[1], r'job "old" is in no file.*\n.*chronosctl job delete')
+        self.admin("job", "delete", "old")
+        self.admin(*apply)
+
     def test_min_interval(self):
         self.node.create(**job("before", "@every 1h", enabled=False))
         self.team("web", min_interval="24h")
