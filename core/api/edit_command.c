@@ -271,6 +271,8 @@ static bool check_team(struct edit *edit, const struct job_present *present, con
         return refuse(next, false);
     if (present != NULL && present->spec.rules.ping_grace_ms > 0 && job->spec.rules.ping_grace_ms > 0)
         ping_warn_of_move(edit->api, present->document, team, &edit->warnings);
+    if (present != NULL)
+        team_warn_of_move(edit->api, present->document, team, &edit->warnings);
     if (!is_new || edit->dry_run)
         return true;
     return team_census_reserve(edit->api->team_census, &edit->job, team, &edit->reservation) == STATUS_OK ||

@@ -70,6 +70,16 @@ enum status team_check_entry(const struct api *api, const struct team_entrant *e
     return status;
 }
 
+void team_warn_of_move(const struct api *api, const cJSON *stored, const struct team *team,
+                       struct job_warnings *warnings)
+{
+    const struct team *before = team_of_document(&api->teams, stored);
+    if (before != NULL && before != team)
+        job_warnings_add(warnings, "",
+                         "the job leaves the team \"%s\"; its dependencies, history and versions move with it",
+                         before->name);
+}
+
 /* --- limits --- */
 
 /* The shortest time between the next due times. */

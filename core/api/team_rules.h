@@ -18,6 +18,9 @@ struct team_entrant {
  * its team after the change, or NULL. *ret_is_new: it was not in that team before. */
 must_use enum status team_check_entry(const struct api *api, const struct team_entrant *entrant,
                                       const struct team **ret_team, bool *ret_is_new, struct error *err);
+/* Warns if the stored job leaves a team for `team` (NULL: none). */
+void team_warn_of_move(const struct api *api, const cJSON *stored, const struct team *team,
+                       struct job_warnings *warnings);
 /* FORBIDDEN if the job is due more often than the team allows. */
 must_use enum status team_check_interval(const struct api *api, const struct team *team, const struct job_spec *spec,
                                          const struct id *job, struct error *err);

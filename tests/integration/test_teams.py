@@ -137,6 +137,14 @@ class Teams(CtlCase):
         self.admin("job", "delete", "old")
         self.admin(*apply)
 
+    def test_a_job_that_leaves_its_team_gets_a_warning(self):
+        self.team("web")
+        self.team("data")
+        self.node.create(**job("moves", tags={}))
+        for team, left in (("web", None), ("data", "web"), (None, "data")):
+            warnings = self.node.patch(f"{JOBS}/moves", {"tags": {"team": team}}).json.get("warnings")
+            self.assertEqual(warnings, left and [f'the job leaves the team "{left}"; its dependencies, history and versions move with it'])
+
     def test_min_interval(self):
         self.node.create(**job("before", "@every 1h", enabled=False))
         self.team("web", min_interval="24h")
