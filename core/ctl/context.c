@@ -269,6 +269,9 @@ static enum status take_whole(const struct command_set *set, struct arguments *a
             continue;
         if (check_file(context, i, err) != STATUS_OK)
             return err->code;
+        if (has_variable(files[i].variable))
+            complain(NULL, "warning: %s is not used, because --context %s has a %s; --%s wins against both",
+                     files[i].variable, context->name, files[i].key, files[i].flag);
         arguments_add(set, arguments, files[i].flag, context->files[i]);
     }
     return STATUS_OK;

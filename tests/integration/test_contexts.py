@@ -72,6 +72,15 @@ class Contexts(CtlCase):
             sent = [headers.get("Authorization") for _, _, headers, _ in receiver.received]
         self.assertEqual(sent, [None, None, f"Bearer {self.token}", "Bearer chr_" + "6" * 64])
 
+    def test_a_variable_that_loses_is_named(self):
+        variable = {"CHRONOS_TOKEN": "chr_" + "6" * 64}
+        with Receiver(lambda path, nth: (200, {"Content-Type": "application/json"}, b'{"jobs": [], "next_cursor": null}')) as receiver:
+            for more, token in ((", token_file: one.token", self.token), ("", variable["CHRONOS_TOKEN"])):
+                self.write(f"contexts: {{one: {{server: '{receiver.address}'{more}}}}}\n")
+                err = self.run_in("--context", "one", "job", "list", variables=variable)[1]
+                self.assertEqual(receiver.received[-1][2].get("Authorization"), f"Bearer {token}")
+                self.assertEqual(err.count("warning: CHRONOS_TOKEN is not used"), 1 if more else 0)
+
     def test_which_servers_get_a_token_or_a_session(self):
         def refuse(path, nth):
             return 401, {"Content-Type": "application/problem+json"}, b'{"detail": "who are you?"}'
