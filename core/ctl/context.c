@@ -235,22 +235,32 @@ static const char *named_servers(const struct arguments *arguments)
     return given == NULL && has_variable("CHRONOSCTL_SERVER") ? getenv("CHRONOSCTL_SERVER") : given;
 }
 
-bool context_has_servers(const struct context *context, const char *list)
+/* True if the context lacks a server of the list. `out` gets the first such one, or "" if the list is wrong. */
+static bool find_foreign(const struct context *context, const char *list, char out[CONTEXT_URL_SIZE])
 {
     struct server own[CLIENT_SERVERS_MAX], others[CLIENT_SERVERS_MAX];
     unsigned own_count, count;
     struct error ignored; /* the client reports a list that is wrong */
+    out[0] = '\0';
     if (servers_parse(context->servers, own, &own_count, &ignored) != STATUS_OK ||
         servers_parse(list, others, &count, &ignored) != STATUS_OK)
-        return false;
+        return true;
     for (unsigned i = 0; i < count; i++) {
         unsigned at = 0;
         while (at < own_count && strcmp(own[at].shown, others[i].shown) != 0)
             at++;
-        if (at == own_count)
-            return false;
+        if (at == own_count) {
+            (void)snprintf(out, CONTEXT_URL_SIZE, "%.*s", CONTEXT_URL_SIZE - 1, others[i].shown);
+            return true;
+        }
     }
-    return true;
+    return false;
+}
+
+bool context_has_servers(const struct context *context, const char *list)
+{
+    char foreign[CONTEXT_URL_SIZE];
+    return !find_foreign(context, list, foreign);
 }
 
 /* `is_named`: by --context, which wins against variables. */
@@ -280,12 +290,13 @@ static enum status take_whole(const struct command_set *set, struct arguments *a
 /* A command that names its servers also works while the context has an error. */
 static void take_if_same_cluster(const struct command_set *set, struct arguments *arguments, struct context *context)
 {
-    char name[CONTEXT_NAME_SIZE];
+    char name[CONTEXT_NAME_SIZE], foreign[CONTEXT_URL_SIZE] = "";
     struct error ignored;
     const bool is_found = read_choice(name, &ignored) == STATUS_OK && name[0] != '\0' &&
                           find_context(name, context, &ignored) == STATUS_OK;
-    if (!is_found || !context_has_servers(context, named_servers(arguments))) {
+    if (!is_found || find_foreign(context, named_servers(arguments), foreign)) {
         *context = (struct context){.name = ""};
+        memcpy(context->foreign, foreign, sizeof foreign);
         (void)snprintf(context->left_out, sizeof context->left_out, "%s", is_found ? name : "");
         return;
     }

@@ -7,7 +7,7 @@
 #include "base/file.h"
 #include "ctl/arguments.h"
 
-enum { CONTEXT_NAME_SIZE = 128, CONTEXT_SERVERS_SIZE = 8192, CONTEXT_FILE_MAX = 1 << 20 };
+enum { CONTEXT_NAME_SIZE = 128, CONTEXT_URL_SIZE = 512, CONTEXT_SERVERS_SIZE = 8192, CONTEXT_FILE_MAX = 1 << 20 };
 enum { CONTEXT_TOKEN_FILE, CONTEXT_CA_FILE, CONTEXT_CERT_FILE, CONTEXT_FILES };
 
 struct context {
@@ -15,6 +15,7 @@ struct context {
     char servers[CONTEXT_SERVERS_SIZE];        /* as for --server */
     char files[CONTEXT_FILES][FILE_PATH_SIZE]; /* "": none */
     char left_out[CONTEXT_NAME_SIZE]; /* the context of `context use`, if the command goes to another cluster; or "" */
+    char foreign[CONTEXT_URL_SIZE];   /* then: the first server of the command that this context lacks */
 };
 
 /* Finds the context of --context, else that of `context use`, and gives its values to the flags that are missing, so

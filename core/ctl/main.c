@@ -113,12 +113,12 @@ static enum status give_session(struct invocation *invocation, bool *ret_is_ther
 static void note_what_is_withheld(struct invocation *invocation)
 {
     const char *name = invocation->context->left_out, *server = client_server_at(invocation->client, 0);
+    const char *foreign = invocation->context->foreign;
     if (name[0] != '\0')
-        client_set_withheld(
-            invocation->client,
-            "the token, session and certificate of the context \"%s\" were not sent, because this is not "
-            "one of its servers; to send them, add --context %s --server %s",
-            name, name, server);
+        client_set_withheld(invocation->client,
+                            "the token, session and certificate of the context \"%s\" were not sent, because %s is not "
+                            "one of its servers; to send them, add --context %s --server %s",
+                            name, foreign, name, foreign);
     else if (session_file_has_any())
         client_set_withheld(invocation->client,
                             "no token was sent, because you signed in at other servers; sign in here with chronosctl "

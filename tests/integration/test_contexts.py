@@ -101,9 +101,9 @@ class Contexts(CtlCase):
                     self.assertEqual(sent, f"Bearer {token}")
                     self.assertNotIn("not sent", err)
                 for sent, err in (ask(other, "--server", other.address), ask(other, CHRONOSCTL_SERVER=other.address),
-                                  ask(other, "--server", f"{other.address},{first.address}")):
+                                  ask(other, "--server", f"{other.address},{first.address}"), ask(first, "--server", f"{first.address},{other.address}")):
                     self.assertIsNone(sent)
-                    self.assertIn(f"not one of its servers; to send them, add --context one --server http://{other.address}\n", err)
+                    self.assertIn(f"http://{other.address} is not one of its servers; to send them, add --context one --server http://{other.address}\n", err)
             self.assertEqual(ask(other, "--server", other.address, "--token-file", str(self.folder / "one.token"))[0], f"Bearer {self.token}")
             self.assertRegex(self.run_in("--server", second.address, "context", "list")[0], "yes +one")
             self.assertIn("wins against", self.run_in("--server", other.address, "context", "list")[1])
