@@ -67,6 +67,17 @@ static bool has_current_key(const struct resource_edit *edit, const struct varia
     return keyring_current(edit->api->config.keys, key) && strcmp(key, before->key) == 0;
 }
 
+static void warn_of_value(struct resource_edit *edit, const char *value, bool is_secret)
+{
+    if (is_secret && value[0] != '\0' && strlen(value) < RUN_SECRET_MIN)
+        job_warnings_add(&edit->warnings, "/value",
+                         "has fewer than %d bytes, so it is not masked in the output of runs", RUN_SECRET_MIN);
+    if (secret_text_names_other_store(value))
+        job_warnings_add(&edit->warnings, "/value",
+                         "looks like a reference to another store of secrets but is plain text; let that store write a "
+                         "file and use ${file:/path} in the job");
+}
+
 static enum status write_wanted(struct resource_edit *edit, const struct resource *present, const struct wanted *wanted,
                                 struct error *err)
 {
@@ -85,6 +96,10 @@ static enum status write_wanted(struct resource_edit *edit, const struct resourc
     if (has_same_value && wanted->is_secret && !before.is_secret)
         job_warnings_add(&edit->warnings, "/value",
                          "was no secret so far, so the audit log has it; give it a new value");
+    if (!wanted->keeps_value)
+        warn_of_value(edit, wanted->value, wanted->is_secret);
+    else if (!before.is_secret && value.data != NULL) /* a warning must tell nothing about a stored secret */
+        warn_of_value(edit, value.data, wanted->is_secret);
     if (!is_same && edit->caller->role != ROLE_ADMINISTRATOR)
         edit->reviews |= REVIEW_READERS;
     if (is_same && (!before.is_secret || has_current_key(edit, &before))) {

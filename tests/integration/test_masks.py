@@ -47,6 +47,12 @@ class Masks(TestCase):
         self.assertEqual(self.node.ended(self.start(**config))["output"], wanted)
         self.assertEqual(self.node.post("/api/v1/executors/shell/test", {"config": config}).json["output"], wanted)
 
+    def test_values_that_do_not_work_as_they_seem(self):
+        for value, secret, said in (("12345", True, "not masked"), ("123456", True, ""), ("1", False, ""), ("${vault:x}", False, "another store")):
+            warnings = self.node.put("/api/v1/variables/V", {"value": value, "secret": secret}).json.get("warnings", [])
+            self.assertEqual([said in warning for warning in warnings], [True] if said else [], value)
+        self.assertIn("another store", self.node.put("/api/v1/notifiers/n", {"webhook": {"url": "${vault:x}"}}).json["detail"])
+
     def test_live_output_across_two_reads(self):
         os.mkfifo(gate := self.folder / "gate")
         run = self.start(command=f'printf "a %.8s" "$A"; read _ < {gate}; echo "${{A#????????}} b"', env={"A": "${env:TOKEN}"})
