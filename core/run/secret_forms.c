@@ -4,6 +4,7 @@
 
 #include <openssl/evp.h>
 
+#include "base/json.h"
 #include "base/limits.h"
 
 enum { ESCAPE_MAX = 6, BASE64_MAX = 1024 /* for passwords, as in "Authorization: Basic" */ };
@@ -129,16 +130,70 @@ static void add_base64(struct text_set *set, struct bytes secret)
     explicit_bzero(encoded, sizeof encoded);
 }
 
-void secret_forms_add(struct text_set *set, struct bytes secret)
+static struct bytes without_space(struct bytes secret)
 {
-    if (secret.size < RUN_SECRET_MIN || set->failed != STATUS_OK)
-        return;
     struct bytes inner = trimmed(secret.data, (const char *)secret.data + secret.size);
-    if (inner.size >= RUN_SECRET_MIN)
-        secret = inner;
+    return inner.size >= RUN_SECRET_MIN ? inner : secret;
+}
+
+static void add_whole(struct text_set *set, struct bytes secret)
+{
     add(set, secret);
-    add_lines(set, secret);
     add_escaped(set, secret);
     if (secret.size <= BASE64_MAX)
         add_base64(set, secret);
+}
+
+static void add_text(struct text_set *set, struct bytes secret)
+{
+    add_whole(set, secret);
+    add_lines(set, secret);
+}
+
+/* --- JSON objects: a line such as `"enabled": true,` is no secret, but a value is one without its line --- */
+
+/* Wipes the values, too. */
+static void add_values(struct text_set *set, cJSON *value)
+{
+    cJSON *member;
+    const size_t size = cJSON_IsString(value) ? strlen(value->valuestring) : 0;
+    if (size >= RUN_SECRET_MIN)
+        add_text(set, without_space((struct bytes){value->valuestring, size}));
+    if (size > 0)
+        explicit_bzero(value->valuestring, size);
+    cJSON_ArrayForEach(member, value)
+        add_values(set, member); /* recursion as deep as the parser allows */
+}
+
+/* The valid JSON text may have other escapes than add_escaped, such as "\/". */
+static void add_values_as_written(struct text_set *set, struct bytes json)
+{
+    const char *at = json.data, *end = at + json.size;
+    while ((at = memchr(at, '"', (size_t)(end - at))) != NULL) {
+        const char *begin = ++at;
+        while (*at != '"')
+            at += *at == '\\' ? 2 : 1;
+        const struct bytes text = {begin, (size_t)(at++ - begin)};
+        while (is_space(*at))
+            at++;
+        if (*at != ':' && memchr(text.data, '\\', text.size) != NULL)
+            add(set, text);
+    }
+}
+
+void secret_forms_add(struct text_set *set, struct bytes secret)
+{
+    struct error ignored; /* then it is a text */
+    cJSON *object = NULL;
+    if (secret.size < RUN_SECRET_MIN || set->failed != STATUS_OK)
+        return;
+    secret = without_space(secret);
+    if (*(const char *)secret.data != '{' || json_parse(secret.data, secret.size, &object, &ignored) != STATUS_OK) {
+        add_text(set, secret);
+        return;
+    }
+    add_whole(set, secret);
+    add_values(set, object);
+    add_values_as_written(set, secret);
+    cJSON_Delete(object);
 }

@@ -154,6 +154,9 @@ static void test_streams_equal_a_naive_search(void **state)
 
 /* --- forms and messages --- */
 
+#define OBJECT                                                                                                         \
+    "{\n  \"enabled\": true,\n  \"key\": \"abcdefgh12345\",\n  \"a\": [\"short\", \"x\\/line-1\\nline-2\"]\n}"
+
 static void test_forms(void **state)
 {
     static const struct {
@@ -168,6 +171,10 @@ static void test_forms(void **state)
         {"a/b+c d", "?key=a%2Fb%2Bc%20d&", "?key=" MASK "&"},
         {"caf\xc3\xa9/x", "GET /caf%c3%a9/x ", "GET /" MASK " "},
         {"hunter2", "aHVudGVyMg== dTpodW50ZXIy b3BzOmh1bnRlcjI=", MASK "g== dTp" MASK " b3BzOm" MASK "I="},
+        {OBJECT, "a " OBJECT "\n", "a " MASK "\n"},
+        {OBJECT, "  \"enabled\": true,\nabcdefgh12345 short\n", "  \"enabled\": true,\n" MASK " short\n"},
+        {OBJECT, "x/line-1\n> line-2\n\"x\\/line-1\\nline-2\"", MASK "\n> " MASK "\n\"" MASK "\""},
+        {"{not json\nline two}", "line two}\n", MASK "\n"},
         {"long-enough", "long-eno", MASK},
         {"long-enough", "long-", "long-"},
     };
