@@ -355,7 +355,8 @@ static int32_t host_mask(const struct chronos_host *host, uint64_t run_token, in
 {
     struct plugin_host_data *of = host->data;
     struct buffer masked;
-    if (stream < CHRONOS_STREAM_STDOUT || stream > (CHRONOS_STREAM_STDOUT | CHRONOS_STREAM_STDERR) ||
+    const int32_t plain = data ? stream : stream & ~CHRONOS_STREAM_WHOLE;
+    if (plain < CHRONOS_STREAM_STDOUT || plain > (CHRONOS_STREAM_STDOUT | CHRONOS_STREAM_STDERR) ||
         (data && !data->data && data->size > 0)) {
         misbehaviour(of, "mask() was called with an unknown stream or without data");
         return CHRONOS_INVALID;

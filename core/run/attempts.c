@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <chronos/ext/draft/secrets.h>
 #include <chronos/host.h>
 
 #include "base/limits.h"
@@ -458,6 +459,7 @@ struct outlet {
     struct masker *masker;
     struct capture *capture;
     enum run_trigger trigger;
+    bool is_whole; /* the output has ended by itself, so its end is no beginning of a secret */
 };
 
 /* Call it with the lock held. */
@@ -486,12 +488,12 @@ static void outlet_deinit(struct outlet *outlet)
 }
 
 /* `data` NULL ends the stream. */
-static void mask_stream(struct masker *masker, int32_t index, const struct bytes *data, struct buffer *out)
+static void mask_stream(const struct outlet *outlet, int32_t index, const struct bytes *data, struct buffer *out)
 {
     if (data != NULL)
-        masker_write(masker, (uint32_t)index, *data, out);
+        masker_write(outlet->masker, (uint32_t)index, *data, out);
     else
-        masker_end(masker, (uint32_t)index, out);
+        masker_end(outlet->masker, (uint32_t)index, !outlet->is_whole, out);
 }
 
 /* Errors are those of capture_append, and NO_MEMORY. */
@@ -501,10 +503,12 @@ static enum status outlet_write(const struct outlet *outlet, int64_t at_ms, int3
     if (outlet->masker == NULL)
         return data != NULL ? capture_append(outlet->capture, at_ms, stream, data->data, data->size) : STATUS_OK;
     buffer_init(&masked, SIZE_MAX / 2); /* the size of the data limits it */
-    mask_stream(outlet->masker, stream - 1, data, &masked);
+    mask_stream(outlet, stream - 1, data, &masked);
     enum status status = masked.failed == STATUS_OK
                              ? capture_append(outlet->capture, at_ms, stream, masked.data, masked.size)
                              : STATUS_NO_MEMORY;
+    if (status == STATUS_TOO_LARGE)
+        masker_note_limit(outlet->masker);
     buffer_deinit(&masked);
     return status;
 }
@@ -537,6 +541,7 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
     int32_t code = CHRONOS_MISUSE; /* completed before, never started, or of another instance */
     char masked[ERROR_TEXT_SIZE];
     struct outlet outlet = find_outlet(attempts, dispatcher, token);
+    outlet.is_whole = chronos_output_is_whole(result);
     close_outlet(attempts, &outlet); /* here, so that the loop has no work with long output */
     mask_message(outlet.masker, outlet.trigger, result->message != NULL ? result->message : "", masked);
     outlet_deinit(&outlet);
@@ -644,8 +649,9 @@ int32_t attempts_mask(struct attempts *attempts, const struct dispatcher *dispat
                       const struct bytes *data, struct buffer *out)
 {
     struct outlet outlet = find_outlet(attempts, dispatcher, token);
+    outlet.is_whole = (stream & CHRONOS_STREAM_WHOLE) != 0;
     if (outlet.masker != NULL)
-        mask_stream(outlet.masker, STREAMS + stream - 1, data, out);
+        mask_stream(&outlet, STREAMS + (stream & STREAMS) - 1, data, out);
     int32_t code = outlet.masker == NULL ? CHRONOS_NOTFOUND : out->failed == STATUS_OK ? CHRONOS_OK : CHRONOS_NOMEM;
     outlet_deinit(&outlet);
     return code;

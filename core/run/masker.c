@@ -22,6 +22,7 @@ struct stream {
 
 struct masker {
     atomic_uint references;
+    atomic_bool is_over_limit;
     pthread_mutex_t lock;
     struct text_set secrets;
     struct stream streams[MASKER_STREAMS];
@@ -52,6 +53,7 @@ enum status masker_new(struct text_set *secrets, struct masker **ret, struct err
     masker->secrets = *secrets;
     *secrets = (struct text_set){.count = 0};
     atomic_init(&masker->references, 1);
+    atomic_init(&masker->is_over_limit, false);
     (void)pthread_mutex_init(&masker->lock, NULL); /* needs no resource that could run out */
     for (size_t i = 0; i < MASKER_STREAMS; i++)
         stream_init(&masker->streams[i]);
@@ -185,9 +187,10 @@ static void mask_cut(const struct pass *pass)
         add_span(pass, pass->stream->state.size);
 }
 
-static void finish(const struct pass *pass)
+static void finish(const struct pass *pass, bool is_cut)
 {
-    mask_cut(pass);
+    if (is_cut)
+        mask_cut(pass);
     pass->stream->state = (struct text_state){0, 0};
     release(pass);
 }
@@ -203,12 +206,17 @@ void masker_write(struct masker *masker, uint32_t stream, struct bytes data, str
     (void)pthread_mutex_unlock(&masker->lock);
 }
 
-void masker_end(struct masker *masker, uint32_t stream, struct buffer *out)
+void masker_note_limit(struct masker *masker)
+{
+    atomic_store(&masker->is_over_limit, true);
+}
+
+void masker_end(struct masker *masker, uint32_t stream, bool is_cut, struct buffer *out)
 {
     assert(stream < MASKER_STREAMS);
     (void)pthread_mutex_lock(&masker->lock);
     const struct pass pass = pass_of(masker, &masker->streams[stream], (struct bytes){"", 0}, out);
-    finish(&pass);
+    finish(&pass, is_cut || atomic_load(&masker->is_over_limit));
     (void)pthread_mutex_unlock(&masker->lock);
 }
 
@@ -230,7 +238,7 @@ static void mask_message(struct masker *masker, const char *text, struct buffer 
         mask_cut(&pass);
     }
     scan(&pass, pass.data.size);
-    finish(&pass);
+    finish(&pass, true);
     (void)pthread_mutex_unlock(&masker->lock);
     buffer_deinit(&stream.spans);
 }

@@ -1,5 +1,5 @@
 /* Replaces the secrets of one attempt by PLUGIN_SECRET_MASK in its output and errors. Secrets that overlap get one
- * mask. A text that ends after the first RUN_SECRET_MIN or more bytes of a secret was cut there, so these get one too.
+ * mask. If a text was cut after the first RUN_SECRET_MIN or more bytes of a secret, these get one too.
  *
  * Any thread. It has a lock of its own, and takes no other. The last reference frees it. */
 #ifndef CHRONOS_RUN_MASKER_H
@@ -21,11 +21,13 @@ void masker_unref(struct masker *masker);
 /* Appends the masked bytes. Holds back only an end that may be the beginning of a secret. Without memory it sets
  * out->failed, and all further output is lost. */
 void masker_write(struct masker *masker, uint32_t stream, struct bytes data, struct buffer *out);
-/* Appends what it has held back. */
-void masker_end(struct masker *masker, uint32_t stream, struct buffer *out);
+/* Notes that the output has passed its limit, where an executor may stop reading. All streams then end as cut. */
+void masker_note_limit(struct masker *masker);
+/* Appends what it has held back. `is_cut`: the writer may not have finished. */
+void masker_end(struct masker *masker, uint32_t stream, bool is_cut, struct buffer *out);
 
-/* Masks a message in place, and cuts it to `capacity` with its NUL. A message may have cut a value before a quote,
- * "..." or " (". `masker` may be NULL. */
+/* Masks a message in place, and cuts it to `capacity` with its NUL. A message may have cut a value at its end, or
+ * before a quote, "..." or " (". `masker` may be NULL. */
 void masker_clean(struct masker *masker, char *text, size_t capacity);
 
 #endif

@@ -190,7 +190,7 @@ static void pass_masked(struct piece *piece, int32_t stream, const struct chrono
         secrets != NULL ? secrets->mask(host, output->token, stream, data, &masked, &size) : CHRONOS_NOTFOUND;
 
     if (code == CHRONOS_OK) {
-        pass_on(piece, stream, masked, (size_t)size);
+        pass_on(piece, stream & ~CHRONOS_STREAM_WHOLE, masked, (size_t)size);
         host->ops->release(host, masked);
     } else if (code == CHRONOS_NOTFOUND && data != NULL) {
         pass_on(piece, stream, data->data, (size_t)data->size);
@@ -209,13 +209,14 @@ void run_output_write(struct run_output *output, int32_t stream, pid_t leader, c
     put_out(&piece);
 }
 
-void run_output_end(struct run_output *output, pid_t leader)
+void run_output_end(struct run_output *output, pid_t leader, bool is_whole)
 {
+    const int32_t whole = is_whole ? CHRONOS_STREAM_WHOLE : 0;
     struct piece piece;
 
     piece_init(&piece, output, leader);
-    pass_masked(&piece, CHRONOS_STREAM_STDOUT, NULL);
-    pass_masked(&piece, CHRONOS_STREAM_STDERR, NULL);
+    pass_masked(&piece, CHRONOS_STREAM_STDOUT | whole, NULL);
+    pass_masked(&piece, CHRONOS_STREAM_STDERR | whole, NULL);
     for (int stream = 0; stream < 2; stream++) {
         while (output->rests[stream].size > 0) {
             take_rest(&piece, stream, false);

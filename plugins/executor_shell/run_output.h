@@ -35,7 +35,7 @@ struct run_output {
 /* `stream`: enum chronos_stream. `leader`: id of the run's first process, 0 if unknown. */
 void run_output_write(struct run_output *output, int32_t stream, pid_t leader, const char *data, size_t size);
 /* Call it at the end of the output: passes on incomplete lines. */
-void run_output_end(struct run_output *output, pid_t leader);
+void run_output_end(struct run_output *output, pid_t leader, bool is_whole);
 void run_output_deinit(struct run_output *output); /* accepts a zeroed one */
 
 #endif

@@ -12,6 +12,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <chronos/ext/draft/secrets.h>
 #include <chronos/plugin_error.h>
 #include <chronos/plugin_log.h>
 
@@ -129,7 +130,7 @@ static void finish(struct supervisor *s, struct run *run, const struct chronos_r
         }
     }
     run->state = RUN_DONE;
-    run_output_end(&run->output, run->pid);
+    run_output_end(&run->output, run->pid, chronos_output_is_whole(result));
     forget(s, run);
     /* NOTFOUND: the host has given up the run in the meantime. */
     (void)s->host->ops->complete(s->host, run->token, result);

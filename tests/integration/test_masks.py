@@ -60,6 +60,12 @@ class Masks(TestCase):
         gate.write_text("\n")
         self.assertEqual(self.node.ended(run)["output"], f"a {MASK} b\n")
 
+    def test_a_beginning_is_masked_only_at_a_cut(self):
+        for streams, label in (({}, ""), ({"streams": "separate"}, "stderr: ")):
+            for end, shown in (("exit 0", SECRET[:8]), ("exit 1", SECRET[:8]), ("kill -9 $$", MASK)):
+                run = self.start(command=f'printf "a %.8s" "$A" >&2; {end}', env={"A": "${env:TOKEN}"}, **streams)
+                self.assertEqual(self.node.ended(run)["output"].rstrip("\n"), f"{label}a {shown}")
+
     def test_the_cut_of_long_output(self):
         run = self.node.ended(self.start(command='yes "$A" | head -n 300000', env={"A": "${env:TOKEN}"}))
         head, _, tail = self.output(run["id"]).partition(" bytes left out ...")

@@ -70,7 +70,7 @@ static void feed(struct run_output *output, const char *const texts[2], const si
                          texts[stream] + at[stream], size);
         at[stream] += size;
     }
-    run_output_end(output, 0);
+    run_output_end(output, 0, true);
 }
 
 /* Extracts the text of a stream, without labels, and for `joined` without line ends. */
@@ -153,7 +153,7 @@ static void test_characters(void **state)
     assert_true(kept_size > 7990 && kept_size % 3 == 0);
     run_output_write(&output, CHRONOS_STREAM_STDERR, 0, "x\n", 2);
     run_output_write(&output, CHRONOS_STREAM_STDOUT, 0, text + 8500, 21500);
-    run_output_end(&output, 0);
+    run_output_end(&output, 0, true);
     run_output_deinit(&output);
     assert_int_equal(kept_size, 30000 + strlen("\nstderr: x\n"));
 }
@@ -167,7 +167,7 @@ static void test_each_piece_has_its_stream(void **state)
     assert_int_equal(last_stream, CHRONOS_STREAM_STDERR);
     run_output_write(&output, CHRONOS_STREAM_STDOUT, 0, "y\n", 2);
     assert_int_equal(last_stream, CHRONOS_STREAM_STDOUT);
-    run_output_end(&output, 0);
+    run_output_end(&output, 0, true);
     run_output_deinit(&output);
 }
 

@@ -137,7 +137,7 @@ static void try_seed(uint64_t number)
         expect_stream(&sample, stream, sizes[stream] += size, false, &outs[stream], number);
     }
     for (uint32_t stream = 0; stream < 2; stream++) {
-        masker_end(masker, stream, &outs[stream]);
+        masker_end(masker, stream, true, &outs[stream]);
         expect_stream(&sample, stream, sizes[stream], true, &outs[stream], number);
         buffer_deinit(&outs[stream]);
     }
@@ -184,8 +184,25 @@ static void test_forms(void **state)
         struct buffer out;
         out_init(&out);
         masker_write(masker, 0, bytes_of(cases[i].text), &out);
-        masker_end(masker, 0, &out);
+        masker_end(masker, 0, true, &out);
         assert_string_equal(out.data, cases[i].masked);
+        buffer_deinit(&out);
+        masker_unref(masker);
+    }
+}
+
+static void test_a_beginning_is_masked_only_at_a_cut(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        struct masker *masker = masker_for("postgres-pw-1");
+        struct buffer out;
+        out_init(&out);
+        masker_write(masker, 0, bytes_of("db is postgres"), &out);
+        if (i == 2)
+            masker_note_limit(masker);
+        masker_end(masker, 0, i == 1, &out);
+        assert_string_equal(out.data, i == 0 ? "db is postgres" : "db is " MASK);
         buffer_deinit(&out);
         masker_unref(masker);
     }
@@ -263,6 +280,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_streams_equal_a_naive_search),
         cmocka_unit_test(test_forms),
+        cmocka_unit_test(test_a_beginning_is_masked_only_at_a_cut),
         cmocka_unit_test(test_messages),
         cmocka_unit_test(test_limits),
         cmocka_unit_test(test_time_is_linear),

@@ -6,7 +6,7 @@
 #ifndef CHRONOS_EXT_DRAFT_SECRETS_H
 #define CHRONOS_EXT_DRAFT_SECRETS_H
 
-#include "../../abi.h"
+#include "../../executor.h"
 
 #ifdef __cplusplus
 extern "C" {
@@ -15,6 +15,20 @@ extern "C" {
 struct chronos_host;
 
 #define CHRONOS_SECRETS "chronos.secrets/1"
+
+/* Add it to the stream that mask() ends, if chronos_output_is_whole(). Without it the stream counts as cut, and a
+ * beginning of a secret at its end is masked. */
+#define CHRONOS_STREAM_WHOLE 0x100
+
+/* Not 0 if the run wrote its output to the end: it succeeded, or its process exited by itself. A shell exits with more
+ * than 128 if a signal has ended its command. */
+static inline int chronos_output_is_whole(const struct chronos_result *result)
+{
+    if (result->term_signal != 0 || result->exit_code > 128)
+        return 0;
+    return result->outcome == CHRONOS_OUTCOME_SUCCESS ||
+           (result->outcome == CHRONOS_OUTCOME_FAILED && result->exit_code > 0);
+}
 
 /* What the host's get_extension returns. */
 struct chronos_secrets {
