@@ -7,6 +7,7 @@
 #include "api/people.h"
 #include "api/session_begin.h"
 #include "base/clock.h"
+#include "base/logging.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 
@@ -339,6 +340,8 @@ static void judge(struct api *api, struct session *session)
     if (session->is_refused || session->kind == SESSION_CODE || session->created_ms >= api->people_since_ms ||
         people_caller(api, session, &caller))
         return;
+    LOG_INFO("session ended: the configuration has changed, and does not accept this sign-in",
+             LOG_STRING("name", session->name));
     session->is_refused = true;
     session->noted_ms = 0;
 }

@@ -12,6 +12,8 @@
 
 enum { PROBLEM_TEXT_MAX = 1 << 20, BODY_SHOWN = 200 };
 
+static const char session_ended[] = "your session has ended; run chronosctl login again";
+
 static void begin(struct buffer *out, const char *prefix)
 {
     buffer_append_string(out, "chronosctl: ");
@@ -271,6 +273,10 @@ void problem_text(const struct arguments *arguments, const char *prefix, const c
     cJSON *problem = NULL;
     struct error err;
     begin(out, prefix);
+    if (response->status == 401 && response->is_of_session && response->is_problem) { /* its advice is for tokens */
+        buffer_appendf(out, "%s\n", session_ended);
+        return;
+    }
     if (response->is_problem && json_parse(response->body.data, response->body.size, &problem, &err) == STATUS_OK &&
         cJSON_IsObject(problem))
         append_problem(out, arguments, problem);
@@ -281,7 +287,7 @@ void problem_text(const struct arguments *arguments, const char *prefix, const c
         return;
     append_hint(out, response->withheld);
     if (response->is_of_session)
-        append_hint(out, "your session has ended; run chronosctl login again");
+        append_hint(out, session_ended);
     else if (response->is_told_for_owner || response->is_untold || response->is_not_of_owner)
         append_hint(out, token_of_installation_hint(response));
 }

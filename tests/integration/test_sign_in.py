@@ -196,6 +196,7 @@ class Cluster(TestCase):
             reload(everybody)
             self.assertEqual([n.get(SESSION, headers=who).status for who in (ana, bob) for n in self.nodes], [401] * 3 + [200] * 3)
             self.assertNotIn("ana", [s["name"] for s in self.sessions()])
+            self.assertRegex(follower.log(), r"session ended: .*\bana\b")
 
     def test_an_administrator_ends_sessions(self):
         first = self.nodes[0]
@@ -382,7 +383,7 @@ class Login(TestCase):
     def test_a_session_that_has_ended(self):
         _, token = self.login()
         self.assertEqual(self.node.delete(SESSION, headers=bearer(token)).status, 204)
-        self.assertIn("\nchronosctl: your session has ended; run chronosctl login again\n", self.ctl("job", "list", code=1))
+        self.assertEqual("chronosctl: your session has ended; run chronosctl login again\n", self.ctl("job", "list", code=1))
         self.login()
         self.ctl("job", "list")
         self.assertEqual(len(json.loads(self.file.read_text())), 1)
