@@ -365,8 +365,10 @@ void manifest_deinit(struct manifest *manifest)
     cJSON_Delete(manifest->files);
     while (manifest->arena != NULL)
         manifest->arena = json_arena_free(manifest->arena);
-    for (size_t i = 0; i < manifest->count; i++)
+    for (size_t i = 0; i < manifest->count; i++) {
         free(manifest->items[i].label);
+        free(manifest->items[i].cycle);
+    }
     free(manifest->items);
     *manifest = (struct manifest){.files = NULL};
 }

@@ -29,6 +29,7 @@ struct manifest_item {
     bool is_coming;
     bool is_changing; /* the same if the server has another version of it */
     bool has_cycle;   /* a job in or below a cycle of depends_on, after the files were applied */
+    char *cycle;      /* "a -> b -> a" for the jobs of a cycle that manifest_sort has followed; otherwise NULL */
 };
 
 struct manifest {

@@ -4,6 +4,7 @@
 
 #include "base/job_file.h"
 #include "base/job_graph.h"
+#include "base/limits.h"
 #include "ctl/manifest.h"
 #include "ctl/show.h"
 
@@ -13,7 +14,7 @@ static const struct {
     enum kind kind;
 } references[] = {
     {"exclude", KIND_CALENDAR}, {"only", KIND_CALENDAR}, {"notify", KIND_NOTIFIER}, {"depends_on", KIND_JOB}};
-enum { REFERENCE_COUNT = sizeof references / sizeof *references };
+enum { REFERENCE_COUNT = sizeof references / sizeof *references, CYCLE_NAMES_SHOWN = 8 };
 
 static enum status no_memory(struct error *err)
 {
@@ -53,14 +54,68 @@ static enum status build_graph(const struct manifest *manifest, manifest_lookup 
     return done ? STATUS_OK : no_memory(err);
 }
 
-/* A cycle is left to the server, which names its path. */
+/* Each job with has_cycle has such a parent. */
+static struct job_node *toward_cycle(const struct job_node *node)
+{
+    uint32_t at = 0;
+    while (!node->parents[at]->has_cycle)
+        at++;
+    return node->parents[at];
+}
+
+/* As the server writes it: each job starts the next. A long path is cut. */
+static void describe_cycle(const struct job_node *start, struct buffer *out)
+{
+    const struct job_node *above[CYCLE_NAMES_SHOWN], *node = toward_cycle(start);
+    size_t count = 0;
+    for (; node != start && count < CYCLE_NAMES_SHOWN; node = toward_cycle(node))
+        above[count++] = node;
+    buffer_appendf(out, "%.*s%s", JOB_NAME_MAX, start->name, node != start ? " -> ..." : "");
+    while (count > 0)
+        buffer_appendf(out, " -> %.*s", JOB_NAME_MAX, above[--count]->name);
+    buffer_appendf(out, " -> %.*s", JOB_NAME_MAX, start->name);
+}
+
+/* Without memory, the jobs keep the message of the server. */
+static void note_cycle(const struct manifest *manifest, const struct job_node *start)
+{
+    const struct job_node *node = start;
+    struct buffer path;
+    buffer_init(&path, SIZE_MAX / 2); /* describe_cycle limits it */
+    describe_cycle(start, &path);
+    do {
+        struct manifest_item *item = find(manifest, KIND_JOB, node->name);
+        if (item != NULL && item->cycle == NULL && path.failed == STATUS_OK)
+            item->cycle = strdup(path.data);
+    } while ((node = toward_cycle(node)) != start);
+    buffer_deinit(&path);
+}
+
+/* Walks up from each job until it meets a job that it has seen. `level` becomes the number of the walk. */
+static void note_cycles(const struct manifest *manifest, struct job_node *sorted)
+{
+    uint32_t walk = 0;
+    for (struct job_node *node = sorted; node != NULL; node = node->next_sorted)
+        node->level = 0;
+    for (struct job_node *start = sorted; start != NULL; start = start->next_sorted) {
+        struct job_node *node = start;
+        for (walk++; node->has_cycle && node->level == 0; node = toward_cycle(node))
+            node->level = walk;
+        if (node->level == walk)
+            note_cycle(manifest, node);
+    }
+}
+
+/* The server decides whether a cycle is an error: an import may skip one of its jobs. */
 static void copy_sorted(const struct manifest *manifest, struct job_graph *graph, struct manifest_item *out)
 {
     for (enum kind kind = 0; kind < KIND_JOB; kind++)
         for (size_t i = 0; i < manifest->count; i++)
             if (manifest->items[i].kind == kind)
                 *out++ = manifest->items[i];
-    for (const struct job_node *node = job_graph_sort(graph); node != NULL; node = node->next_sorted) {
+    struct job_node *sorted = job_graph_sort(graph);
+    note_cycles(manifest, sorted);
+    for (const struct job_node *node = sorted; node != NULL; node = node->next_sorted) {
         const struct manifest_item *item = find(manifest, KIND_JOB, node->name);
         if (item == NULL)
             continue;

@@ -116,6 +116,38 @@ static unsigned remedies_for(const struct item_request *what, const struct respo
     return remedies;
 }
 
+static bool lacks_job_of_cycle(const struct item_request *what, const char *message)
+{
+    static const char mark[] = "there is no job \"";
+    if (message == NULL || strncmp(message, mark, sizeof mark - 1) != 0)
+        return false;
+    const char *name = message + sizeof mark - 1;
+    const struct manifest_item *parent = map_get(&what->manifest->names[KIND_JOB], name, strcspn(name, "\""));
+    return parent != NULL && parent->cycle != NULL && strcmp(parent->cycle, what->item->cycle) == 0;
+}
+
+/* The server sees one job at a time. Of a cycle of new jobs, it only notices that a parent is missing. */
+static void name_cycle(const struct item_request *what, struct response *response)
+{
+    cJSON *error, *problem = parse_body(response);
+    struct buffer message;
+    buffer_init(&message, BODY_BYTES_MAX);
+    buffer_appendf(&message, JOB_FILE_CYCLE ": %s", what->item->cycle);
+    cJSON_ArrayForEach(error, cJSON_GetObjectItemCaseSensitive(problem, "errors")) {
+        if (message.failed != STATUS_OK || !lacks_job_of_cycle(what, member_string(error, "message")))
+            continue;
+        cJSON_DeleteItemFromObjectCaseSensitive(problem, "detail");
+        cJSON_DeleteItemFromObjectCaseSensitive(error, "field");
+        cJSON_DeleteItemFromObjectCaseSensitive(error, "message");
+        (void)cJSON_AddStringToObject(error, "field", "/depends_on"); /* without memory the title is shown */
+        (void)cJSON_AddStringToObject(error, "message", message.data);
+        buffer_clear(&response->body);
+        json_print(&response->body, problem);
+    }
+    buffer_deinit(&message);
+    cJSON_Delete(problem);
+}
+
 enum status manifest_send(struct invocation *invocation, const struct item_request *what, struct response *ret,
                           bool *ret_is_cut, struct error *err)
 {
@@ -133,6 +165,8 @@ enum status manifest_send(struct invocation *invocation, const struct item_reque
             response_deinit(&refused);
         }
     }
+    if (status == STATUS_OK && ret->status == 422 && what->item->cycle != NULL)
+        name_cycle(what, ret);
     if (ret_is_cut != NULL)
         *ret_is_cut = is_cut;
     return status;

@@ -119,11 +119,18 @@ class Order(FilesCase):
         self.run_file("apply", file, "--dry-run")
         self.run_file("apply", file)
 
+    def test_a_cycle_of_new_jobs_is_named(self):
+        jobs = [job("b", "a"), job("a", "c"), job("c", "b"), job("below", "a")]
+        for command in (("apply", jobs), ("apply", jobs, "--dry-run"), ("import", jobs)):
+            err = self.run_file(*command, code=REFUSED)[1]
+            self.assertEqual(err.count("depends_on: makes a cycle: c -> a -> b -> c\n"), 3, err)
+            self.assertIn('job "below": depends_on/0: there is no job "a"', err)
+        self.assertEqual(self.rest_import(jobs, "dry_run=true")["b"]["result"], "failed")
+
     def test_dry_runs_refuse_what_apply_refuses(self):
         for one in (job("x"), job("y", "x")):
             self.node.create(**one)
-        for jobs, sentence in (([job("b", "a"), job("a", "b")], "there is no job"),
-                               ([job("b", "a", "nobody"), job("a")], 'there is no job \\"nobody'),
+        for jobs, sentence in (([job("b", "a", "nobody"), job("a")], 'there is no job \\"nobody'),
                                ([job("b", {"job": "a", "on": "maybe"}), job("a")], "must be"),
                                ([job("b", "a", "a"), job("a")], "depends_on"),
                                ([job("b", "a"), job("a", schedule="61 * * * *")], "61"),
