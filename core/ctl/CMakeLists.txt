@@ -5,7 +5,7 @@ chronos_module(ctl
     job_flags.c job_import.c job_import_judge.c job_import_show.c job_match.c job_prune.c job_times.c jobs.c json_lines.c json_to_yaml.c kinds.c listener.c
     lookup.c manifest.c manifest_order.c manifest_send.c migrate.c migrate_command.c migrate_container.c migrate_cron_fields.c migrate_crontab.c
     migrate_crontab_lines.c migrate_crontab_users.c migrate_dkron.c migrate_dkron_text.c migrate_jobs.c migrate_kube_schedule.c migrate_kubernetes.c
-    migrate_manifests.c migrate_output.c migrate_reading.c migrate_text.c missed.c login.c password.c prompt.c session_file.c pause.c plugin_check.c print_lines.c print_output.c problem.c
+    migrate_manifests.c migrate_output.c migrate_reading.c migrate_text.c missed.c login.c password.c prompt.c session_file.c pause.c plugin_check.c print_lines.c print_output.c problem.c repeats.c
     resolve.c resource_set.c resources.c rest.c restore.c sandbox.c servers.c show.c table.c target.c text.c token.c tokens.c teams.c sessions.c trigger.c version.c versions.c when.c
     json_arena.c json_size.c migrate_nodes.c object_index.c yaml_to_json.c overview.c screen.c top.c
   USES chronos_base chronos_auth chronos_schedule chronos_yaml chronos_state PkgConfig::YAML PkgConfig::CURL)

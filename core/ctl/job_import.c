@@ -9,6 +9,7 @@
 #include "base/job_file.h"
 #include "base/json.h"
 #include "ctl/manifest_send.h"
+#include "ctl/repeats.h"
 #include "ctl/rest.h"
 #include "ctl/show.h"
 
@@ -128,6 +129,7 @@ static int import_all(struct import *import)
 {
     size_t count = import->manifest.count, done = 0;
     int code = manifest_sort_for_server(import->invocation, &import->manifest);
+    repeats_begin();
     for (size_t i = 0; i < count && code == EXIT_CODE_OK; i++) {
         show_progress(import, "checking", i);
         code = import_judge(import, i);
@@ -135,6 +137,7 @@ static int import_all(struct import *import)
         import->manifest.items[i].is_changing = import->items[i].fate == FATE_REPLACE;
     }
     import_clear_progress(import);
+    repeats_end();
     import->would = code != EXIT_CODE_OK || any_failed(import) ||
                     arguments_switch(&import->invocation->arguments, "dry-run", false);
     for (; done < count && code == EXIT_CODE_OK && !import->would; done++) {

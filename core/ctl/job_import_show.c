@@ -178,7 +178,7 @@ int import_show_end(struct import *import)
     bool dry_run = arguments_switch(&import->invocation->arguments, "dry-run", false);
     count_fates(import, counts);
     if (import->would && !dry_run && counts[FATE_FAIL] > 0)
-        complain(NULL, "nothing was imported: %zu of %zu %s cannot be", counts[FATE_FAIL], count,
+        complain(NULL, "nothing was imported, because the check failed for %zu of %zu %s", counts[FATE_FAIL], count,
                  mixed ? "items" : "jobs");
     else if (counts[FATE_NOT_DONE] > 0)
         complain(NULL, "%zu %s were not processed; run the same command again: what exists already counts as unchanged",

@@ -7,6 +7,7 @@
 
 #include "base/json.h"
 #include "ctl/job_flags.h"
+#include "ctl/repeats.h"
 #include "ctl/text.h"
 #include "ctl/token.h"
 
@@ -31,6 +32,20 @@ static void print(struct buffer *out)
     buffer_deinit(out);
 }
 
+/* `out` begins as begin() writes it for `prefix`. */
+static void print_unless_repeated(const char *prefix, struct buffer *out)
+{
+    struct buffer front;
+    buffer_init(&front, 4 * PROBLEM_TEXT_MAX);
+    begin(&front, prefix);
+    if (prefix != NULL && out->size > front.size &&
+        repeats_hide((struct bytes){out->data + front.size, out->size - front.size}))
+        buffer_deinit(out);
+    else
+        print(out);
+    buffer_deinit(&front);
+}
+
 static void vcomplain(const char *prefix, const char *format, va_list args) __attribute__((format(printf, 2, 0)));
 
 static void vcomplain(const char *prefix, const char *format, va_list args)
@@ -43,7 +58,7 @@ static void vcomplain(const char *prefix, const char *format, va_list args)
     text_append_safe(&out, text.data, text.size, TEXT_ONE_LINE);
     buffer_append_char(&out, '\n');
     buffer_deinit(&text);
-    print(&out);
+    print_unless_repeated(prefix, &out);
 }
 
 void complain(const char *prefix, const char *format, ...)
@@ -298,6 +313,6 @@ int problem_report(const struct arguments *arguments, const char *prefix, const 
     struct buffer out;
     buffer_init(&out, 8 * PROBLEM_TEXT_MAX);
     problem_text(arguments, prefix, server, response, &out);
-    print(&out);
+    print_unless_repeated(prefix, &out);
     return response->status == 404 ? EXIT_CODE_NOT_FOUND : EXIT_CODE_REFUSED;
 }

@@ -132,7 +132,7 @@ class Conflicts(TransferCase):
         for words in ([], ["--on-conflict", "fail"], ["--dry-run"]):
             out, err = self.import_text(*words, code=REFUSED)
             self.assertRegex(err, r'^chronosctl: \S+jobs.yaml:2: job "a": exists already and is different; --on-conflict skip ')
-            self.assertEqual("nothing was imported: 1 of 3 jobs cannot be" in err, words != ["--dry-run"])
+            self.assertEqual("nothing was imported, because the check failed for 1 of 3 jobs" in err, words != ["--dry-run"])
             self.assertEqual({name: self.job(name) for name in "ab"}, self.before)
             self.assertEqual(self.commands(), {"a": "old", "b": "b"})
 
@@ -176,8 +176,14 @@ class Refused(TransferCase):
         out, err = self.ctl("job", "import", "-f", self.file("jobs.yaml", text), code=REFUSED)
         self.assertEqual(out, "")
         self.assertRegex(err, r'jobs.yaml:8: job "j7": schedule: minute: 61 is out of range 0-59\n.*jobs.yaml:10: job "j9": schedule')
-        self.assertIn("nothing was imported: 2 of 20 jobs cannot be", err)
+        self.assertIn("nothing was imported, because the check failed for 2 of 20 jobs", err)
         self.assertEqual(self.jobs(), {})
+
+    def test_equal_errors_are_counted(self):
+        text = "".join(f"- {{name: j{i}, schedule: '@daily', timezone: {'Europe/Berln' if i else 'Nowhere'}, command: 'true'}}\n" for i in range(21))
+        lines = self.err("job", "import", "-f", self.file("jobs.yaml", text), code=REFUSED).splitlines()
+        self.assertEqual(len(lines), 1 + 5 + 2, lines)
+        self.assertRegex(lines[-2], '^chronosctl: and 15 more times: timezone: "Europe/Berln" is not')
 
     def test_a_file_that_is_broken_halfway(self):
         good = "- {name: a, schedule: '@daily', command: 'true'}\n"
