@@ -32,7 +32,15 @@ static int32_t take_output(const struct chronos_host *host, uint64_t token, int3
     return CHRONOS_OK;
 }
 
-static const struct chronos_host_ops ops = {.struct_size = sizeof(ops), .output = take_output};
+static const void *no_extension(const struct chronos_host *host, const char *id)
+{
+    (void)host;
+    (void)id;
+    return NULL;
+}
+
+static const struct chronos_host_ops ops = {
+    .struct_size = sizeof(ops), .output = take_output, .get_extension = no_extension};
 static const struct chronos_host host = {.ops = &ops};
 
 static unsigned draw(unsigned below)
