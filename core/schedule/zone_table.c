@@ -13,14 +13,22 @@ struct known_zone {
     char name[ZONE_NAME_MAX + 1];
 };
 
+enum { SUGGESTIONS_KEPT = 16 };
+
+struct suggestion {
+    char name[ZONE_NAME_MAX + 1], nearest[ZONE_NAME_MAX + 1];
+};
+
 struct zone_table {
     struct zone_loader loader;
-    struct map zones; /* struct known_zone by name */
+    struct map zones;                                /* struct known_zone by name */
+    struct suggestion suggestions[SUGGESTIONS_KEPT]; /* a ring */
+    uint32_t searches;
 };
 
 enum status zone_table_new(struct zone_loader loader, struct zone_table **ret, struct error *err)
 {
-    struct zone_table *table = malloc(sizeof *table);
+    struct zone_table *table = calloc(1, sizeof *table);
     if (table == NULL)
         return error_set(err, STATUS_NO_MEMORY, "no memory for the table of time zones");
     table->loader = loader;
@@ -70,11 +78,22 @@ static enum status check_name(const char *name, struct error *err)
     return STATUS_OK;
 }
 
-static enum status unknown_name(const struct zone_table *table, const char *name, struct error *err)
+/* A search reads the list of all zones, and an import may have the same typo in thousands of jobs. */
+static const char *suggest(struct zone_table *table, const char *name)
 {
-    char nearest[ZONE_NAME_MAX + 1] = "";
-    if (table->loader.nearest != NULL)
-        table->loader.nearest(table->loader.arg, name, nearest, sizeof nearest);
+    for (size_t i = 0; i < SUGGESTIONS_KEPT; i++)
+        if (strcmp(table->suggestions[i].name, name) == 0)
+            return table->suggestions[i].nearest;
+    struct suggestion *made = &table->suggestions[table->searches++ % SUGGESTIONS_KEPT];
+    memcpy(made->name, name, strlen(name) + 1); /* check_name has checked the length */
+    made->nearest[0] = '\0';
+    table->loader.nearest(table->loader.arg, name, made->nearest, sizeof made->nearest);
+    return made->nearest;
+}
+
+static enum status unknown_name(struct zone_table *table, const char *name, struct error *err)
+{
+    const char *nearest = table->loader.nearest != NULL ? suggest(table, name) : "";
     if (nearest[0] != '\0')
         return error_set(err, STATUS_INVALID, "\"%s\" is not a known time zone (nearest: %s)", name, nearest);
     return error_set(err, STATUS_INVALID, "\"%s\" is not a known time zone", name);
@@ -90,7 +109,7 @@ static uint64_t stamp_of(const struct zone_table *table, const char *name)
     return table->loader.stamp != NULL && !is_utc(name) ? table->loader.stamp(table->loader.arg, name) : 0;
 }
 
-static enum status load_zone(const struct zone_table *table, const char *name, struct zone **ret, struct error *err)
+static enum status load_zone(struct zone_table *table, const char *name, struct zone **ret, struct error *err)
 {
     struct buffer bytes;
     enum status s;
@@ -156,7 +175,7 @@ bool zone_table_has_file(const struct zone_table *table, const char *name)
 }
 
 /* *ret NULL: the rules are unchanged. */
-static enum status read_again(const struct zone_table *table, const struct known_zone *known, int64_t now_s,
+static enum status read_again(struct zone_table *table, const struct known_zone *known, int64_t now_s,
                               struct zone **ret, struct error *err)
 {
     struct zone *read = NULL, *spliced = NULL;

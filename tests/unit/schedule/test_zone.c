@@ -594,6 +594,29 @@ static void test_table_refusals(void **state)
     zone_table_free(table);
 }
 
+static void count_search(void *arg, const char *name, char *out, size_t out_size)
+{
+    ++*(int *)arg;
+    (void)snprintf(out, out_size, "Near/%s", name);
+}
+
+static void test_table_searches_once_for_a_typo(void **state)
+{
+    struct zone_table *table = NULL;
+    struct error err;
+    const struct zone *zone;
+    int searches = 0;
+    (void)state;
+    assert_int_equal(zone_table_new((struct zone_loader){.arg = &searches, .nearest = count_search}, &table, &err),
+                     STATUS_OK);
+    for (int i = 0; i < 6; i++) {
+        assert_int_equal(zone_table_get(table, i % 2 == 0 ? "A" : "B", &zone, &err), STATUS_INVALID);
+        assert_non_null(strstr(err.message, i % 2 == 0 ? "Near/A" : "Near/B"));
+    }
+    assert_int_equal(searches, 2);
+    zone_table_free(table);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -611,6 +634,7 @@ int main(void)
         cmocka_unit_test(test_keeps_changing),
         cmocka_unit_test(test_table_loads_once),
         cmocka_unit_test(test_table_refusals),
+        cmocka_unit_test(test_table_searches_once_for_a_typo),
     };
     return cmocka_run_group_tests(tests, NULL, support_release);
 }
