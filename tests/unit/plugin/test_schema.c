@@ -82,7 +82,7 @@ static void test_bad_declarations(void **state)
         {{"a..b", CHRONOS_OPTION_INT, 0, NULL, NULL, NULL}, "no valid name"},
         {{"a", 0, 0, NULL, NULL, NULL}, "option \"a\": its type 0 is unknown"},
         {{"a", 9, 0, NULL, NULL, NULL}, "its type 9 is unknown"},
-        {{"a", CHRONOS_OPTION_INT, 512, NULL, NULL, NULL}, "its flags 0x200 are unknown"},
+        {{"a", CHRONOS_OPTION_INT, 1024, NULL, NULL, NULL}, "its flags 0x400 are unknown"},
         {{"a", CHRONOS_OPTION_INT, JOB | 16 | 32, NULL, NULL, NULL}, "a list and a map at once"},
         {{"a", CHRONOS_OPTION_INT, CHRONOS_OPTION_MAP, NULL, NULL, NULL}, "possible in jobs alone"},
         {{"a", CHRONOS_OPTION_INT, CHRONOS_OPTION_LEVEL_2, NULL, NULL, NULL}, "possible in jobs alone"},
