@@ -241,6 +241,7 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
         return NULL;
     }
     run->share = job_share_ref(s, run->serial);
+    run_count(s, run, +1);
     if (run->job != NULL) {
         run->job_next = run->job->runs;
         if (run->job_next != NULL)
@@ -268,7 +269,10 @@ static enum status put_run(struct scheduler *s, const struct id *execution, stru
     run->created_ms = open.created_ms;
     run->started_ms = open.started_ms;
     run->is_warned = open.extras.is_warned != 0;
+    run_count(s, run, -1);
     run->phase = (uint8_t)open.phase;
+    run->reason = (uint8_t)open.reason;
+    run_count(s, run, +1);
     run->cancel = (uint8_t)open.cancel;
     run->attempt = open.attempt;
     run->session = open.session;
@@ -278,7 +282,6 @@ static enum status put_run(struct scheduler *s, const struct id *execution, stru
         return error_set(err, STATUS_NO_MEMORY, "out of memory for a run of job %s", open.job_name);
     heap_remove(&s->retries, &run->retry);
     run->retry.key = open.next_attempt_ms;
-    run->reason = (uint8_t)open.reason;
     if (ruled_follow(s, run, &open) != STATUS_OK)
         return error_set(err, STATUS_NO_MEMORY, "out of memory for a run of job %s", open.job_name);
     node_occupy(s, run);
@@ -296,6 +299,7 @@ static void close_run(struct scheduler *s, const struct id *execution)
     if (run == NULL)
         return;
     run_unlink(s, run);
+    run_count(s, run, -1);
     runs_follow_start(s, run->job);
     if (run->job != NULL)
         scheduler_attend(s, run->job);
@@ -473,6 +477,7 @@ static void init_rows(struct scheduler *s)
     schedule_pool_init(&s->schedules);
     map_init(&s->passes);
     map_init(&s->runs);
+    s->counts = (struct run_counts){.running = 0};
     map_init(&s->held);
     map_init(&s->ruled);
     heap_init(&s->due);

@@ -189,6 +189,14 @@ struct pause_table *scheduler_pause_table(const struct scheduler *scheduler);
 /* The next retention pass begins at once, not when enough runs have ended. */
 void scheduler_sweep_soon(struct scheduler *scheduler);
 
+/* Open runs, without those of notifiers. A run waits unless a node runs it or is about to start it. */
+struct run_counts {
+    uint32_t running, waiting;
+    uint32_t reasons[REASON_COUNT]; /* of those that wait */
+};
+/* Adds the runs of the job to *counts; serial 0: of all jobs. O(1), on any node. */
+void scheduler_count_runs(const struct scheduler *scheduler, uint64_t serial, struct run_counts *counts);
+
 /* Notifiers do not count as jobs. */
 struct scheduler_stats {
     uint32_t jobs, jobs_enabled, jobs_held, open_runs, ready, running, backoff, decisions_in_flight;

@@ -55,6 +55,7 @@ struct job_share {
     uint32_t references;
     uint32_t places[COMMAND_NODES_MAX];
     struct run_queue *queues;
+    struct run_counts counts;
 };
 
 /* How an attempt, or its assignment in flight, is counted. It has references to both shares. */
@@ -285,6 +286,7 @@ struct scheduler {
     struct job_table jobs;
     struct schedule_pool schedules;
     struct map runs; /* by execution */
+    struct run_counts counts;
     struct heap due;
     int64_t crowd_ms; /* a time at which a crowd of jobs is due; INT64_MIN: unknown, also after a job has left it */
     struct heap retries;
@@ -578,6 +580,9 @@ void run_classify(struct scheduler *s, struct run *run);
 void runs_follow_pauses(struct scheduler *s); /* those that wait for a node may have to wait for a pause, too */
 void run_unlink(struct scheduler *s, struct run *run);
 void runs_propose(struct scheduler *s, int64_t now_ms);
+
+/* run_counts.c: call it with -1 before a change of the run's phase or reason, and with +1 afterwards */
+void run_count(struct scheduler *s, const struct run *run, int sign);
 
 /* demand.c */
 void demands_init(struct scheduler *s);

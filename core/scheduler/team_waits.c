@@ -83,8 +83,11 @@ void team_waits_propose(struct scheduler *s)
     if (telling.count == 0)
         return;
     struct flight *flight = flight_begin(s, COMMAND_REPORT);
-    for (uint32_t i = 0; i < telling.count; i++)
+    for (uint32_t i = 0; i < telling.count; i++) {
+        run_count(s, telling.runs[i], -1);
         telling.runs[i]->reason = (uint8_t)telling.items[i].reason;
+        run_count(s, telling.runs[i], +1);
+    }
     report_encode(telling.items, telling.count, &s->arena);
     flight_end(s, flight);
 }

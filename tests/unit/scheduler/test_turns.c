@@ -328,6 +328,34 @@ static void test_a_pinned_run_keeps_to_the_nodes_of_its_team(void **state)
     assert_int_equal(under_way(sim, job), 0);
 }
 
+/* --- why runs wait --- */
+
+static void expect_counts(const struct sim *sim, uint64_t serial, uint32_t running, uint32_t waiting,
+                          enum reason reason)
+{
+    struct run_counts counts = {.running = 0};
+    scheduler_count_runs(sim->scheduler, serial, &counts);
+    assert_int_equal(counts.running, running);
+    assert_int_equal(counts.waiting, waiting);
+    assert_int_equal(counts.reasons[reason], waiting);
+}
+
+static void test_runs_that_wait_are_counted_apart(void **state)
+{
+    struct sim *sim = *state;
+    sim_node_up(sim, "n1", 4, NULL);
+    const struct sim_job *a = with_runs(sim, "t-a", 7), *b = with_runs(sim, "t-b", 2);
+    expect_counts(sim, a->serial, 4, 3, REASON_CAPACITY);
+    expect_counts(sim, b->serial, 0, 2, REASON_CAPACITY);
+    team(sim, "t", ",\"max_running\":2");
+    expect_counts(sim, 0, 4, 5, REASON_TEAM_LIMIT);
+    sim_rebuild(sim, false, false);
+    expect_counts(sim, 0, 4, 5, REASON_TEAM_LIMIT);
+    sim_run_for(sim, 5 * HOUR);
+    expect_counts(sim, 0, 0, 0, REASON_TEAM_LIMIT);
+    expect_counts(sim, a->serial, 0, 0, REASON_TEAM_LIMIT);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -349,6 +377,7 @@ int main(void)
         TEST(test_max_running_of_a_crowd),
         TEST(test_node_tags),
         TEST(test_a_pinned_run_keeps_to_the_nodes_of_its_team),
+        TEST(test_runs_that_wait_are_counted_apart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,32 @@
+/* Counts the runs that run and those that wait, for each job and for all, so that readers need not look at runs. */
+#include "scheduler/scheduler_internal.h"
+
+static void count(struct run_counts *counts, const struct run *run, uint32_t step)
+{
+    if (run_is_under_way(run) && !run_is_deferred(run)) {
+        counts->running += step;
+        return;
+    }
+    counts->waiting += step;
+    counts->reasons[run->reason] += step;
+}
+
+void run_count(struct scheduler *s, const struct run *run, int sign)
+{
+    if (run->trigger == TRIGGER_NOTIFICATION)
+        return;
+    count(&s->counts, run, (uint32_t)sign);
+    count(&run->share->counts, run, (uint32_t)sign);
+}
+
+void scheduler_count_runs(const struct scheduler *s, uint64_t serial, struct run_counts *counts)
+{
+    const struct job_share *share = job_share_find(s, serial);
+    if (serial != 0 && share == NULL)
+        return;
+    const struct run_counts *more = serial != 0 ? &share->counts : &s->counts;
+    counts->running += more->running;
+    counts->waiting += more->waiting;
+    for (int reason = 0; reason < REASON_COUNT && more->waiting > 0; reason++)
+        counts->reasons[reason] += more->reasons[reason];
+}
