@@ -270,6 +270,16 @@ uint32_t demand_nodes(const struct scheduler *s, struct demand *demand)
     return demand->nodes;
 }
 
+/* A node that is full or cannot be reached exists; one that the leader has given up does not. */
+bool demand_has_node(const struct scheduler *s, struct demand *demand)
+{
+    uint32_t nodes = demand_nodes(s, demand);
+    for (uint32_t i = 0; i < s->node_count; i++)
+        if ((nodes & 1U << i) != 0 && s->nodes[i].health != NODE_LOST)
+            return true;
+    return false;
+}
+
 /* --- waiting runs --- */
 
 void run_enqueue(struct scheduler *s, struct run *run)
@@ -278,7 +288,7 @@ void run_enqueue(struct scheduler *s, struct run *run)
         gate_push(s, run);
     } else {
         turn_join(s, run);
-        team_wait_watch(run);
+        team_wait_watch(s, run);
     }
     expiry_watch(s, run);
 }

@@ -42,16 +42,6 @@ static void follow_clock(struct scheduler *s, int64_t now_ms)
             expiry_watch(s, run);
 }
 
-/* A node that is full or cannot be reached exists; one that the leader has given up does not. */
-static bool has_node(const struct scheduler *s, struct demand *demand)
-{
-    uint32_t nodes = demand_nodes(s, demand);
-    for (uint32_t i = 0; i < s->node_count; i++)
-        if ((nodes & 1U << i) != 0 && s->nodes[i].health != NODE_LOST)
-            return true;
-    return false;
-}
-
 /* Time in a pause does not count. */
 static int64_t due_at(struct scheduler *s, const struct run *run, int64_t now_ms)
 {
@@ -71,7 +61,7 @@ static enum expiry judge(struct scheduler *s, const struct run *run)
         return EXPIRED; /* it waited for other runs, or for a lock */
     if (run->phase == PHASE_WAITING && run_is_blocked(run))
         return EXPIRY_NEVER; /* it waits for other runs of its job again */
-    return has_node(s, run->demand) ? EXPIRY_LATER : EXPIRED;
+    return demand_has_node(s, run->demand) ? EXPIRY_LATER : EXPIRED;
 }
 
 /* The oldest run whose time is over; NULL: none. */

@@ -113,6 +113,7 @@ static void look(struct scheduler *s, struct run *run, int *ret_node)
 {
     enum reason reason = REASON_LOCK;
     *ret_node = are_free(s, run) ? node_choose_for(s, run, &reason) : -1;
+    run->lacks_place = reason == REASON_CAPACITY;
     if (*ret_node < 0 && (reason == REASON_LOCK ||
                           reason == REASON_CAPACITY)) /* others need not wait for a missing node, or for a team */
         claim(s, run);

@@ -181,10 +181,11 @@ struct run {
     bool home_gone; /* `pinned`, but the node is unknown */
     bool in_flight;
     uint8_t reason;
-    bool is_warned;  /* as in open_run */
-    bool keeps_turn; /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
-    bool is_in_turn; /* `list` is that of a run_queue */
-    bool is_ruled;   /* has a struct ruled_run */
+    bool is_warned;       /* as in open_run */
+    bool keeps_turn;      /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
+    bool is_in_turn;      /* `list` is that of a run_queue */
+    bool is_ruled : 1;    /* has a struct ruled_run */
+    bool lacks_place : 1; /* in the last pass of the gate its locks were free, but no place was */
 };
 
 /* What only runs of jobs with rules need. */
@@ -604,8 +605,9 @@ struct membership {
 must_use enum status job_set_team(struct scheduler *s, struct job *job, struct membership membership); /* likewise */
 /* Bits of the nodes that fit, with or without free capacity. */
 uint32_t demand_nodes(const struct scheduler *s, struct demand *demand);
-void run_enqueue(struct scheduler *s, struct run *run); /* the run begins to wait for a node */
-void run_unlist(struct scheduler *s, struct run *run);  /* removes the run from its list or queue */
+bool demand_has_node(const struct scheduler *s, struct demand *demand); /* one that is not lost */
+void run_enqueue(struct scheduler *s, struct run *run);                 /* the run begins to wait for a node */
+void run_unlist(struct scheduler *s, struct run *run);                  /* removes the run from its list or queue */
 
 /* teams.c */
 void shares_init(struct scheduler *s);
@@ -622,7 +624,7 @@ bool job_follow_teams(struct scheduler *s, struct job *job);
 bool runs_follow_teams(struct scheduler *s); /* false: it goes on in the next turn */
 
 /* team_waits.c */
-void team_wait_watch(const struct run *run); /* the run has joined its queue */
+void team_wait_watch(const struct scheduler *s, const struct run *run); /* the run has joined its queue */
 void team_waits_propose(struct scheduler *s);
 
 /* turns.c */

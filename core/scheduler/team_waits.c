@@ -1,5 +1,5 @@
 /* A waiting run has the reason of the moment when it began to wait. If its team becomes the cause, or is it no longer,
- * the leader writes that to the state. */
+ * the leader writes that to the state. Likewise if a run with locks waits for something else than a lock. */
 #include "scheduler/scheduler_internal.h"
 
 struct telling {
@@ -9,26 +9,29 @@ struct telling {
 };
 
 /* A team at its limit is below it for a moment after each run, and that is not worth a write for each waiting run. */
-static bool is_outdated(const struct run *run, enum reason reason)
+static bool is_outdated(const struct scheduler *s, const struct run *run, enum reason reason)
 {
     const struct team *team = run->demand->team->team;
     if (reason == REASON_NONE || reason == run->reason)
         return false;
+    if (run->list == &s->gated && (reason == REASON_NO_NODE || run->reason == REASON_NO_NODE ||
+                                   run->reason == REASON_CAPACITY || run->reason == REASON_LOCK))
+        return true;
     return reason_is_team(reason) || run->reason == REASON_TEAM_NODES ||
            (run->reason == REASON_TEAM_LIMIT && (team == NULL || team->max_running == 0));
 }
 
-void team_wait_watch(const struct run *run)
+void team_wait_watch(const struct scheduler *s, const struct run *run)
 {
     enum reason *told = &run->demand->told[run->trigger == TRIGGER_CATCHUP];
-    if (is_outdated(run, *told))
+    if (is_outdated(s, run, *told))
         *told = REASON_NONE;
 }
 
 /* False: the command is full. */
-static bool add(struct telling *telling, struct run *run, enum reason reason)
+static bool add(const struct scheduler *s, struct telling *telling, struct run *run, enum reason reason)
 {
-    if (!is_outdated(run, reason))
+    if (!is_outdated(s, run, reason))
         return true;
     if (telling->count == DECISIONS_PER_ENTRY_MAX)
         return false;
@@ -47,7 +50,7 @@ static void add_demand(struct scheduler *s, struct telling *telling, const struc
         return;
     for (uint32_t i = 0; i < turn->waiting.count; i++)
         for (struct run *run = ((struct run_queue *)turn->waiting.nodes[i])->runs.head; run != NULL; run = run->next)
-            if (!add(telling, run, reason))
+            if (!add(s, telling, run, reason))
                 return;
     *told = reason;
 }
@@ -61,13 +64,20 @@ static void add_teams(struct scheduler *s, struct telling *telling, const struct
     }
 }
 
+/* NONE: its nodes are silent, as after each election; that is not worth a write for each waiting run. */
+static enum reason gated_waits_for(const struct scheduler *s, const struct run *run)
+{
+    const enum reason reason = demand_waits_for(s, run->demand, run->trigger == TRIGGER_CATCHUP);
+    if (reason == REASON_NO_NODE)
+        return demand_has_node(s, run->demand) ? REASON_NONE : reason;
+    return reason_is_team(reason) ? reason : run->lacks_place ? REASON_CAPACITY : REASON_LOCK;
+}
+
 static void add_gated(struct scheduler *s, struct telling *telling)
 {
-    for (struct run *run = s->gated.head; run != NULL; run = run->next) {
-        const enum reason reason = demand_waits_for(s, run->demand, run->trigger == TRIGGER_CATCHUP);
-        if (!add(telling, run, reason_is_team(reason) ? reason : REASON_LOCK))
+    for (struct run *run = s->gated.head; run != NULL; run = run->next)
+        if (!add(s, telling, run, gated_waits_for(s, run)))
             return;
-    }
 }
 
 /* The runs are not marked as in flight: the command changes only their reason, and they keep their turn. */
@@ -75,10 +85,12 @@ void team_waits_propose(struct scheduler *s)
 {
     struct telling telling; /* most turns use none of its items, so they are not cleared */
     telling.count = 0;
-    if (s->team_changes == 0 || s->now.feature_level < LEVEL_ROUNDS || !flight_can_begin(s))
+    if (s->now.feature_level < LEVEL_ROUNDS || !flight_can_begin(s))
         return;
-    add_teams(s, &telling, &s->waiting[0]);
-    add_teams(s, &telling, &s->waiting[1]);
+    if (s->team_changes > 0) {
+        add_teams(s, &telling, &s->waiting[0]);
+        add_teams(s, &telling, &s->waiting[1]);
+    }
     add_gated(s, &telling);
     if (telling.count == 0)
         return;

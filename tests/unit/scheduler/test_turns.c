@@ -356,6 +356,21 @@ static void test_runs_that_wait_are_counted_apart(void **state)
     expect_counts(sim, a->serial, 0, 0, REASON_TEAM_LIMIT);
 }
 
+static void test_a_free_lock_is_not_the_reason(void **state)
+{
+    struct sim *sim = *state;
+    struct job_spec spec = parallel("locked", "@manually");
+    spec.rules.locks = (struct bytes){"disk", sizeof "disk"};
+    struct sim_job *job = fire(sim, sim_create(sim, &spec), 2);
+    expect_counts(sim, job->serial, 0, 2, REASON_NO_NODE);
+    sim_node_up(sim, "n1", 1, NULL);
+    sim_run_for(sim, SECOND);
+    expect_counts(sim, job->serial, 1, 1, REASON_LOCK);
+    sim_run_for(sim, 3 * HOUR);
+    (void)with_runs(sim, "other", 1);
+    expect_counts(sim, fire(sim, job, 1)->serial, 0, 1, REASON_CAPACITY);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -378,6 +393,7 @@ int main(void)
         TEST(test_node_tags),
         TEST(test_a_pinned_run_keeps_to_the_nodes_of_its_team),
         TEST(test_runs_that_wait_are_counted_apart),
+        TEST(test_a_free_lock_is_not_the_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
