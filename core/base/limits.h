@@ -111,6 +111,7 @@ enum {
     PAUSES_ENDED_MAX = 1000,      /* with so many, each new pause displaces one that has ended */
     PAUSE_NAMES_CHECKED = 500,    /* for the pauses in one status of the cluster, with a token for some jobs */
     PAUSE_SLICE_JOBS = 1000,      /* whose max_silence the scheduler compares with the pauses in one turn */
+    PAUSE_SLICE_RUNS = 1000,      /* open runs that the scheduler compares with the pauses in one turn */
     PAUSE_HOPS_MAX = 32,   /* pauses in a row that the search for a job's next run looks behind; then behind the last */
     PAUSE_JOBS_MAX = 1000, /* names in one pause */
     PAUSE_REASON_MAX = 1024,

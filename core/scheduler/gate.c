@@ -121,7 +121,7 @@ static void look(struct scheduler *s, struct run *run, int *ret_node)
 
 struct run *gate_next(struct scheduler *s, struct run *at, int *ret_node)
 {
-    for (struct run *next; at != NULL; at = next) {
+    for (struct run *next; at != NULL && !pause_pass_ends_turn(s); at = next) {
         next = at->next;
         /* An edit took the job's locks away, or the job has another active run again. */
         if (needed_by(at).size == 0 || (at->phase == PHASE_WAITING && run_is_blocked(at))) {
@@ -129,7 +129,7 @@ struct run *gate_next(struct scheduler *s, struct run *at, int *ret_node)
             continue;
         }
         look(s, at, ret_node);
-        if (*ret_node >= 0)
+        if (*ret_node >= 0 && !pause_pass_holds(s, at))
             return at;
     }
     return NULL;

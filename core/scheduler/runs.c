@@ -1,6 +1,5 @@
 /* The next action for each open run, and the commands for it. */
 #include <stddef.h>
-#include <stdlib.h>
 
 #include "scheduler/scheduler_internal.h"
 
@@ -115,7 +114,7 @@ void runs_follow_start(struct scheduler *s, struct job *job)
 }
 
 /* `queue`, `queue_all`: a run that waits for others of its job does so for no longer than the catch-up window. */
-static bool is_queued(const struct run *run)
+bool run_is_queued(const struct run *run)
 {
     return run->phase == PHASE_WAITING && run->job != NULL && run->job->concurrency > CONCURRENCY_REPLACE;
 }
@@ -125,30 +124,6 @@ static bool is_delayed(struct scheduler *s, struct run *run)
 {
     int64_t start_ms = run_start_ms(s, run);
     return start_ms > s->wall_ms + s->now.stamp_ahead_ms && heap_set(&s->retries, &run->retry, start_ms) == STATUS_OK;
-}
-
-static int by_age(const void *a, const void *b)
-{
-    return id_compare(&(*(struct run *const *)a)->execution, &(*(struct run *const *)b)->execution);
-}
-
-/* The oldest first, so that they wait for locks and nodes in this order. */
-void runs_follow_pauses(struct scheduler *s)
-{
-    uint32_t cursor = 0, count = 0;
-    struct run *run, **waiting = malloc((s->runs.count + 1) * sizeof(struct run *));
-    if (waiting == NULL) {
-        s->again = true;
-        s->pauses_ms = INT64_MIN;
-        return;
-    }
-    while ((run = map_next(&s->runs, &cursor)) != NULL)
-        if (!run_is_under_way(run) && !run->in_flight)
-            waiting[count++] = run;
-    qsort(waiting, count, sizeof waiting[0], by_age);
-    for (uint32_t i = 0; i < count; i++)
-        run_classify(s, waiting[i]);
-    free(waiting);
 }
 
 /* Puts the run into the list for its phase; depends only on its current state. */
@@ -166,7 +141,7 @@ void run_classify(struct scheduler *s, struct run *run)
     else if ((run->phase == PHASE_BACKOFF || awaits_report(run)) &&
              heap_set(&s->retries, &run->retry, run->retry.key) != STATUS_OK)
         s->again = true; /* no memory: the next change of the run tries again */
-    if (is_queued(run))
+    if (run_is_queued(run))
         expiry_watch(s, run);
     if (run->phase == PHASE_WAITING && run->job != NULL)
         scheduler_attend(s, run->job);
@@ -265,6 +240,8 @@ static bool is_ready(struct scheduler *s, struct run *run)
         run_classify(s, run); /* its job has another active run again */
     else if (run->phase == PHASE_READY && waits_for_start(s, run))
         run_unlist(s, run);
+    else
+        (void)pause_pass_holds(s, run); /* then it has left its queue */
     return run->is_in_turn;
 }
 
@@ -275,7 +252,8 @@ static bool assign_waiting(struct scheduler *s, struct assigning *assigning, boo
     struct run_queue *queue, *passed = NULL;
     enum reason reason;
     bool room = true;
-    while (room && (queue = turns_first(s, catchup)) != NULL && queue->demand->team->served < until) {
+    while (room && !pause_pass_ends_turn(s) && (queue = turns_first(s, catchup)) != NULL &&
+           queue->demand->team->served < until) {
         struct run *run = queue->runs.head;
         if (!is_ready(s, run))
             continue;
@@ -479,6 +457,7 @@ void runs_propose(struct scheduler *s, int64_t now_ms)
     struct assigning assigning; /* most turns use none of its items, so they are not cleared */
     assigning.flight = NULL;
     assigning.count = 0;
+    pause_pass_continue(s);
     propose_closes(s);
     if (!runs_follow_teams(s))
         return;

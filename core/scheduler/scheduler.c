@@ -242,6 +242,7 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
     }
     run->share = job_share_ref(s, run->serial);
     run_count(s, run, +1);
+    pause_pass_add(s, run);
     if (run->job != NULL) {
         run->job_next = run->job->runs;
         if (run->job_next != NULL)
@@ -300,6 +301,7 @@ static void close_run(struct scheduler *s, const struct id *execution)
         return;
     run_unlink(s, run);
     run_count(s, run, -1);
+    pause_pass_remove(s, run);
     runs_follow_start(s, run->job);
     if (run->job != NULL)
         scheduler_attend(s, run->job);
@@ -478,6 +480,7 @@ static void init_rows(struct scheduler *s)
     map_init(&s->passes);
     map_init(&s->runs);
     s->counts = (struct run_counts){.running = 0};
+    s->pause_pass = (struct pause_pass){.next = NULL};
     map_init(&s->held);
     map_init(&s->ruled);
     heap_init(&s->due);

@@ -164,6 +164,7 @@ struct run {
     int64_t scheduled_ms;
     struct job *job; /* NULL: deleted */
     struct run *job_next, *job_previous;
+    struct run *newer, *older;   /* of all open runs */
     struct run *next, *previous; /* in its list */
     struct run_list *list;
     /* The executor of the job version with which the run was created, and the job's current placement, or the run's
@@ -339,6 +340,12 @@ struct scheduler {
         bool has_any, is_stale; /* a pause has put a silence off; pauses have changed since */
         uint64_t pass_at;       /* serial at which the pass over the jobs continues; 0: there is none */
     } put_off;
+    struct pause_pass {
+        struct run *oldest, *newest; /* all open runs, as they came */
+        struct run *next;            /* at which the pass continues; NULL: there is none */
+        bool is_stale;               /* pauses have changed since it began */
+        uint32_t held;               /* by pause_pass_holds in this turn */
+    } pause_pass;
     int64_t pauses_ms; /* when the next one begins, ends or is deleted; INT64_MAX: none is */
     struct map held;   /* by serial */
     struct map ruled;  /* by execution */
@@ -578,9 +585,18 @@ bool run_is_blocked(const struct run *run); /* other runs of its job are still a
 /* Must wait for runs that are pinned to that node; -1: for all runs of its job. */
 bool run_shares_turn(const struct run *run, int node);
 void run_classify(struct scheduler *s, struct run *run);
-void runs_follow_pauses(struct scheduler *s); /* those that wait for a node may have to wait for a pause, too */
+bool run_is_queued(const struct run *run);
 void run_unlink(struct scheduler *s, struct run *run);
 void runs_propose(struct scheduler *s, int64_t now_ms);
+
+/* pause_pass.c */
+void pause_pass_add(struct scheduler *s, struct run *run); /* a new open run */
+void pause_pass_remove(struct scheduler *s, struct run *run);
+void runs_follow_pauses(struct scheduler *s);  /* those that wait for a node may have to wait for a pause, too */
+void pause_pass_continue(struct scheduler *s); /* once in each turn, before any run gets a node */
+/* For a run that is about to get a node. True: a pause holds it, and it has left its list. */
+bool pause_pass_holds(struct scheduler *s, struct run *run);
+bool pause_pass_ends_turn(const struct scheduler *s); /* it has held many runs; the others get nodes in the next turn */
 
 /* run_counts.c: call it with -1 before a change of the run's phase or reason, and with +1 afterwards */
 void run_count(struct scheduler *s, const struct run *run, int sign);

@@ -371,6 +371,38 @@ static void test_a_free_lock_is_not_the_reason(void **state)
     expect_counts(sim, fire(sim, job, 1)->serial, 0, 1, REASON_CAPACITY);
 }
 
+/* One turn in which the leader proposes nothing. Returns the number of runs that a pause holds then. */
+static uint32_t paused_after_a_turn(struct sim *sim)
+{
+    const struct scheduler_command *commands;
+    assert_int_equal(scheduler_run(sim->scheduler, sim_now(sim), false, &commands), 0);
+    return sim->scheduler->paused.count;
+}
+
+static void test_runs_follow_a_pause_in_slices(void **state)
+{
+    enum { JOBS = 50, RUNS = JOBS * (5 * PAUSE_SLICE_RUNS / 2 / JOBS) };
+    struct sim *sim = *state;
+    for (uint32_t i = 0; i < JOBS; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "j%u", i);
+        const struct job_spec spec = parallel(name, "* * * * *");
+        (void)sim_create(sim, &spec);
+    }
+    sim_run_for(sim, RUNS / JOBS * MINUTE + SECOND);
+    assert_int_equal(sim->scheduler->waiting_runs, RUNS);
+    assert_int_equal(sim_put(sim, RESOURCE_PAUSE, "p", "{}"), STATUS_OK);
+    sim_node_up(sim, "n1", 4, NULL); /* it gets none of the runs that the pass has not reached */
+    assert_in_range(paused_after_a_turn(sim), PAUSE_SLICE_RUNS, 2 * PAUSE_SLICE_RUNS);
+    sim_run_for(sim, SECOND);
+    assert_int_equal(sim->scheduler->paused.count, RUNS);
+    sim_node_withdraw(sim, "n1");
+    assert_int_equal(sim_put(sim, RESOURCE_PAUSE, "p", ""), STATUS_OK);
+    assert_int_equal(paused_after_a_turn(sim), RUNS - PAUSE_SLICE_RUNS);
+    sim_run_for(sim, SECOND);
+    assert_int_equal(sim->scheduler->waiting_runs, RUNS);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -394,6 +426,7 @@ int main(void)
         TEST(test_a_pinned_run_keeps_to_the_nodes_of_its_team),
         TEST(test_runs_that_wait_are_counted_apart),
         TEST(test_a_free_lock_is_not_the_reason),
+        TEST(test_runs_follow_a_pause_in_slices),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
