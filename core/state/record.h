@@ -45,7 +45,9 @@ enum {
     X(SUPERSEDED, "superseded", "A newer run came before this one could start.")                                       \
     X(REPLACED, "replaced", "A newer run took its place.")                                                             \
     X(WAITING, "waiting", "Earlier runs of the job come first.")                                                       \
-    X(CAPACITY, "capacity", "All nodes for this job are busy.")                                                        \
+    X(CAPACITY, "capacity",                                                                                            \
+      "No node has a place for this job: all are taken (executors.max_concurrent), or the last quarter is kept for "   \
+      "jobs and teams that have fewer.")                                                                               \
     X(NO_NODE, "no_node", "No running node has the executor and the tags that the job asks for.")                      \
     X(RETRY, "retry", "The last attempt failed, and the next one waits.")                                              \
     X(NODE_LOSS, "node_loss", "The node of the run did not answer for too long.")                                      \
@@ -73,7 +75,9 @@ enum {
     X(QUARANTINED, "quarantined", "The job is quarantined, because its runs crashed the plugin of its executor.")      \
     X(PARENT, "parent", "A job that this one depends on did not end as asked.")                                        \
     X(DISABLED, "disabled", "The job was disabled before the run could start.")                                        \
-    X(CONNECTION, "connection", "The request waits for a free connection.")                                            \
+    X(CONNECTION, "connection",                                                                                        \
+      "The request waits for a free connection (executors.http.max_connections and "                                   \
+      "executors.http.max_connections_per_host).")                                                                     \
     X(TEAM_LIMIT, "team_limit", "The team of the job has as many runs as its max_running allows.")                     \
     X(TEAM_NODES, "team_nodes", "No running node for this job has the node_tags of its team.")
 #define CONCURRENCY_TABLE(X)                                                                                           \

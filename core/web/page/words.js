@@ -168,7 +168,7 @@ export const isAway = (run) => away.size > 0 && run.status === "running" && away
 
 const WAITS = {
   waiting: "waits for the previous run",
-  capacity: "waits: all nodes are busy",
+  capacity: "waits: no node has a place for it",
   no_node: "waits: no node matches its placement",
   team_limit: "waits: its team has too many runs at once",
   team_nodes: "waits: no node of its team matches",

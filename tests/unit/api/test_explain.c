@@ -128,7 +128,8 @@ static void runs_and_skips(void **state)
     assert_int_equal(finish(job.f, &run, RUN_SUCCESS).status, STATUS_OK);
     expect("2027-01-15T10:00:00+01:00", "ran", "", "It ran on n1 and succeeded.");
     (void)fire_now("2027-01-15T11:00:00Z", NULL);
-    expect("2027-01-15T11:00", "waiting", "capacity", "All nodes for this job are busy.");
+    expect("2027-01-15T11:00", "waiting", "capacity",
+           "or the last quarter is kept for jobs and teams that have fewer.");
 }
 
 static void a_run_by_hand_counts(void **state)
