@@ -122,7 +122,9 @@ static const char *const after_last_words[] = {"disable", "delete", "delete_on_s
     X("next_run", ANSWER, NULL, "When the job runs next; `null` if it is disabled or has no further time.")                  \
     X("last_run", ANSWER, NULL, "Scheduled time of the newest run that ended and was not skipped.")                          \
     X("last_status", ANSWER, NULL, "Status of that run.")                                                                    \
-    X("running", ANSWER, NULL, "Number of runs that are going.")                                                             \
+    X("running", ANSWER, NULL, "Number of runs that are going, or wait for anything but an earlier run of the job.")         \
+    X("open_runs", ANSWER, NULL,                                                                                             \
+      "While runs wait: how many are `running` and `waiting`, and the most frequent `reason`. Not in lists.")                \
     X("ping_url", ANSWER, NULL, "Where the work of a job with `ping` reports. A new job that brings one keeps it.")          \
     X("held", ANSWER, NULL, "Why this node cannot read the schedule, for example a missing time zone file.")                 \
     X("health", ANSWER, NULL,                                                                                                \

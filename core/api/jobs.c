@@ -67,6 +67,7 @@ static const char *const job_field_names[] = {"id",
                                               "last_run",
                                               "last_status",
                                               "running",
+                                              "open_runs",
                                               "next_run",
                                               "held",
                                               "health",
@@ -219,6 +220,26 @@ static enum status append_health(const struct api *api, const struct caller *cal
     return status;
 }
 
+void open_runs_append(const struct run_counts *counts, struct buffer *out)
+{
+    enum reason most = REASON_NONE;
+    for (int reason = REASON_NONE + 1; reason < REASON_COUNT; reason++)
+        if (counts->reasons[reason] > (most != REASON_NONE ? counts->reasons[most] : 0))
+            most = (enum reason)reason;
+    buffer_appendf(out, ",\"open_runs\":{\"running\":%u,\"waiting\":%u", counts->running, counts->waiting);
+    if (most != REASON_NONE)
+        buffer_appendf(out, ",\"reason\":\"%s\",\"with_reason\":%u", reason_name(most), counts->reasons[most]);
+    buffer_append_char(out, '}');
+}
+
+static void append_open_runs(const struct api *api, uint64_t serial, struct buffer *out)
+{
+    struct run_counts counts = {.running = 0};
+    scheduler_count_runs(api->config.scheduler, serial, &counts);
+    if (counts.waiting > 0)
+        open_runs_append(&counts, out);
+}
+
 static enum status write_for(struct api *api, const struct caller *caller, struct state_view *view, const struct id *id,
                              const struct job_row *row, enum plugin_reader reader, struct buffer *out,
                              struct error *err)
@@ -226,6 +247,8 @@ static enum status write_for(struct api *api, const struct caller *caller, struc
     const uint64_t serial = row->serial;
     const bool has_health = serial != 0 && !caller->is_old_chronosctl;
     enum status status = job_write_stored(api, view, id, row, reader, out, err);
+    if (status == STATUS_OK && has_health)
+        append_open_runs(api, serial, out);
     if (status == STATUS_OK && has_health)
         status = append_health(api, caller, view, serial, row->enabled, out, err);
     if (status == STATUS_OK && has_health && view != NULL)

@@ -1399,10 +1399,16 @@ types:
     attention: list of Attention
     notifiers: list of FailingNotifier - those that can't deliver
     counts: AttentionCounts
+  OpenRuns:
+    running: integer - runs that a node runs or is about to start
+    waiting: integer - all other runs that have not ended
+    reason?: Reason - the most frequent one of those that wait
+    with_reason?: integer - how many wait for it
   AttentionCounts:
     jobs: integer
     enabled: integer
-    running: integer - runs
+    running: integer - runs, also those that wait for anything but an earlier run of their job
+    open_runs?: OpenRuns
     attention: integer
     health: HealthCounts
   HealthCounts: map of integer - jobs, by HealthState
@@ -1505,6 +1511,7 @@ job_answers:
   last_run: time or null
   last_status: RunStatus or null
   running: integer
+  open_runs: OpenRuns
   ping_url: text
   held: text
   health: JobHealth

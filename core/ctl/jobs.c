@@ -300,6 +300,17 @@ void append_lock_wait(const cJSON *wait, struct buffer *out)
     }
 }
 
+void append_open_runs(const cJSON *counts, struct buffer *out)
+{
+    const int64_t waiting = member_int(counts, "waiting", 0), some = member_int(counts, "with_reason", 0);
+    const char *reason = member_string(counts, "reason");
+    buffer_appendf(out, "%" PRId64 " running, %" PRId64 " waiting", member_int(counts, "running", 0), waiting);
+    if (reason != NULL && some < waiting)
+        buffer_appendf(out, " (%" PRId64 " for %s)", some, reason);
+    else if (reason != NULL)
+        buffer_appendf(out, " (%s)", reason);
+}
+
 void append_member(struct invocation *invocation, const cJSON *member)
 {
     struct buffer text, *out = &invocation->out;
@@ -317,6 +328,8 @@ void append_member(struct invocation *invocation, const cJSON *member)
         append_tags(member, &text);
     else if (strcmp(member->string, "health") == 0 && cJSON_IsObject(member))
         append_health(member, &text);
+    else if (strcmp(member->string, "open_runs") == 0)
+        append_open_runs(member, &text);
     else if (strcmp(member->string, "join") == 0)
         append_join(member, &text);
     else if (strcmp(member->string, "waits_for") == 0)
@@ -371,8 +384,10 @@ static int describe_job(struct invocation *invocation, const cJSON *job, const c
 {
     cJSON *answer;
     const cJSON *member;
+    const bool has_waiting = cJSON_HasObjectItem(job, "open_runs"); /* `running` includes some of them */
     cJSON_ArrayForEach(member, job)
-        append_member(invocation, member);
+        if (!has_waiting || strcmp(member->string, "running") != 0)
+            append_member(invocation, member);
     if (!member_true(job, "enabled"))
         return EXIT_CODE_OK;
     int code = get_upcoming(invocation, reference, UPCOMING_SHOWN, &answer);

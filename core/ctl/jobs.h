@@ -32,6 +32,8 @@ int job_list_path(struct invocation *invocation, struct buffer *path);
 void append_exact_time(struct invocation *invocation, const char *text, struct buffer *out);
 /* One line, "name:  value", of a job or a run: strings as they are, other values as JSON. */
 void append_member(struct invocation *invocation, const cJSON *member);
+/* `open_runs` of a job or of all: "4 running, 186 waiting (180 for capacity)". */
+void append_open_runs(const cJSON *counts, struct buffer *out);
 /* `waits_for` of a run: "lock db, held by backup". */
 void append_lock_wait(const cJSON *wait, struct buffer *out);
 /* A cell: relative, or exact with --wide. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "ctl/jobs.h"
 #include "ctl/rest.h"
 #include "ctl/show.h"
 #include "ctl/text.h"
@@ -172,7 +173,11 @@ static void append_counts(const struct invocation *invocation, const struct over
     buffer_init(&text, LINE_MAX);
     if (overview->starts_per_second >= 0)
         buffer_appendf(&text, "%.1f starts/s, ", overview->starts_per_second);
-    buffer_appendf(&text, "%" PRId64 " running, %" PRId64 " late", member_int(counts, "running", 0), overview->late);
+    if (cJSON_HasObjectItem(counts, "open_runs"))
+        append_open_runs(cJSON_GetObjectItemCaseSensitive(counts, "open_runs"), &text);
+    else /* an older server */
+        buffer_appendf(&text, "%" PRId64 " running", member_int(counts, "running", 0));
+    buffer_appendf(&text, ", %" PRId64 " late", overview->late);
     append_line(invocation, out, "Runs:", overview->late > 0 ? CELL_BAD : CELL_PLAIN, &text);
     buffer_clear(&text);
     buffer_appendf(&text, "%" PRId64, jobs);

@@ -226,6 +226,10 @@ function obstacle(run) {
   return `waits for the lock ${lock}${holders.length > 0 ? `, held by ${some([...new Set(holders.map((one) => one.job))], 3)}` : ""}`;
 }
 
+/** "4 running, 186 waiting (180 for capacity)" */
+export const openRuns = ({running, waiting, reason, with_reason: some}) =>
+  `${running} running, ${waiting} waiting${reason ? ` (${some < waiting ? `${some} for ` : ""}${reason})` : ""}`;
+
 /** What became of a run: "succeeded", "failed: exit code 1", "skipped: the previous run was still running" */
 export function result(run, now) {
   const reason = run.status === "pending" ? WAITS[run.reason] : run.status === "timeout" ? null : ENDS[run.reason];

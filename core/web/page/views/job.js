@@ -1,7 +1,7 @@
 // One job: how it goes, every time it was due, what it does, and what was changed.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {may, useApi} from "../api.js";
-import {after, capital, count, duration, editable, exactly, field, hasSchedule, healthMark, healthWords, kind, parentsOf, placement, plain, readTime, result, value, when, zoneName} from "../words.js";
+import {after, capital, count, duration, editable, exactly, field, hasSchedule, healthMark, healthWords, kind, openRuns, parentsOf, placement, plain, readTime, result, value, when, zoneName} from "../words.js";
 import {Durations} from "../parts/charts.js";
 import {Change} from "../parts/table.js";
 import {act, Action, Button, cancel, Check, Confirm, disable, enable, JobLink, joined, Mark, NextTimes, runNow, say, Title, Waiting} from "../parts/parts.js";
@@ -311,6 +311,7 @@ function Head({job, now}) {
   const [isPausing, setPausing] = useState(false);
   const [isLeaving, setLeaving] = useState(false);
   const [isEnding, setEnding] = useState(false);
+  const running = job.open_runs?.running ?? job.running;
   const remove = () =>
     act("DELETE", `jobs/${name}${isEnding ? "?cancel=true" : ""}`, undefined, () => {
       location.hash = "#/jobs";
@@ -329,7 +330,7 @@ function Head({job, now}) {
     isLeaving &&
       h(Confirm, {title: `Delete ${name}?`, action: `Delete ${name}`, onConfirm: remove, onClose: () => setLeaving(false)},
         h("ul", null,
-          h("li", null, job.running ? `${count(job.running, "run")} under way ${job.running === 1 ? "goes" : "go"} on to the end.` : "It has no run under way."),
+          h("li", null, running ? `${count(running, "run")} under way ${running === 1 ? "goes" : "go"} on to the end.` : "It has no run under way."),
           h("li", null, "It runs at no further time. Runs that wait are cancelled."),
           h("li", null, "The job and its versions cannot be brought back. Its past runs stay in the history for a while."),
         ),
@@ -348,6 +349,7 @@ export function Job({name, query, now}) {
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
     h(Head, {job, now}),
+    job.open_runs?.waiting > OPEN && h("p", null, openRuns(job.open_runs)),
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, now})),
     h(Join, {join: job.join, now}),
     h(Backfills, {name, now}),

@@ -1,7 +1,7 @@
 // Is anything wrong, what, and what can I do about it?
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {isLost, may, useApi, useServer} from "../api.js";
-import {about, capital, clock, coming, count, day, healthMark, healthWords, isAway, kind, placement, plain, result, when} from "../words.js";
+import {about, capital, clock, coming, count, day, healthMark, healthWords, isAway, kind, openRuns, placement, plain, result, when} from "../words.js";
 import {Timeline} from "../parts/charts.js";
 import {countProblems, PROBLEMS} from "../parts/health.js";
 import {Action, Button, disable, enable, JobLink, joined, Mark, runNow, Waiting} from "../parts/parts.js";
@@ -157,10 +157,11 @@ function Within({start, step, now}) {
   );
 }
 
-function Running({items, now}) {
+function Running({items, open, now}) {
   const runs = useApi("executions?status=running&overview=true&limit=20", {topics: ["run"]}).data?.executions || [];
   return h("section", null,
     h("div", {className: "title"}, h("h2", null, "Running now"), h("a", {href: "#/runs"}, "All runs")),
+    open?.waiting > 0 && h("p", null, h("a", {href: "#/runs?status=pending"}, openRuns(open))),
     runs.length === 0
       ? h("p", {className: "quiet"}, "Nothing runs at the moment.")
       : h("ul", {className: "lines running"},
@@ -232,6 +233,6 @@ export function Overview({now}) {
     h(Timeline, {now, chosen: chosen?.start, onChoose: (start, step) => setChosen(start && {start, step})}),
     chosen && h(Within, {key: chosen.start, ...chosen, now}),
     items.length + gone.length + notifiers.length > 0 && h(Troubles, {items, total, gone, nodes, notifiers, now}),
-    h("div", {className: "two"}, h(Running, {items, now}), h(Next, {now})),
+    h("div", {className: "two"}, h(Running, {items, open: data.counts.open_runs, now}), h(Next, {now})),
   );
 }
