@@ -9,8 +9,9 @@
 #include "ctl/rest.h"
 #include "ctl/show.h"
 #include "ctl/text.h"
+#include "state/record.h"
 
-enum { TEXT_MAX = 64 * 1024, WORDS_SIZE = 128 };
+enum { TEXT_MAX = 64 * 1024, WORDS_SIZE = 128, RUNS_NAMED = 3 };
 
 static int ask(struct invocation *invocation, const char *reference, const char *at, cJSON **ret)
 {
@@ -92,6 +93,74 @@ static int ask_about_latest(struct invocation *invocation, const char *reference
                                                                    : ask_about_newest_run(invocation, reference, ret);
 }
 
+/* --- runs that wait now --- */
+
+static bool has_text(const cJSON *object, const char *name, const char *text)
+{
+    const char *own = member_string(object, name);
+    return own != NULL && strcmp(own, text) == 0;
+}
+
+/* The answer about the time of a run names the team and its setting, too. */
+static int add_detail(struct invocation *invocation, const char *reference, const cJSON *run, cJSON *group)
+{
+    const char *reason = member_string(run, "reason"), *detail = reason_sentence(reason_parse(reason));
+    const cJSON *one;
+    cJSON *answer;
+    int code = ask(invocation, reference, member_string(run, "scheduled_time"), &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+    cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(answer, "answers"))
+        if (has_text(one, "result", "waiting") && has_text(one, "reason", reason) && member_string(one, "detail"))
+            detail = member_string(one, "detail");
+    (void)cJSON_AddStringToObject(group, "detail", detail); /* without memory the reason must do */
+    cJSON_Delete(answer);
+    return EXIT_CODE_OK;
+}
+
+/* Appends {reason, executions, detail} to `groups`, for the runs with the reason of `first`. */
+static int add_group(struct invocation *invocation, const char *reference, const cJSON *first, cJSON *groups)
+{
+    const char *reason = member_string(first, "reason");
+    cJSON *group = cJSON_CreateObject();
+    (void)cJSON_AddItemToArray(groups, group); /* cJSON accepts NULL; without memory, less is shown */
+    (void)cJSON_AddStringToObject(group, "reason", reason);
+    cJSON *ids = cJSON_AddArrayToObject(group, "executions");
+    for (const cJSON *run = first; run != NULL && ids != NULL; run = run->next)
+        if (has_text(run, "reason", reason))
+            (void)cJSON_AddItemToArray(ids, cJSON_CreateString(member_string(run, "id")));
+    return add_detail(invocation, reference, first, group);
+}
+
+static bool has_group(const cJSON *groups, const char *reason)
+{
+    const cJSON *group;
+    cJSON_ArrayForEach(group, groups)
+        if (has_text(group, "reason", reason))
+            return true;
+    return false;
+}
+
+/* Adds the member `waiting` to the answer: the runs that wait now, by reason. */
+static int add_waiting(struct invocation *invocation, const char *reference, cJSON *answer)
+{
+    struct buffer path;
+    const cJSON *run;
+    cJSON *list = NULL, *groups = NULL;
+    api_path(&path, "jobs", reference, "/executions?status=pending");
+    int code = rest_list(invocation, path.data, "executions", JOB_WAITING_MAX + JOB_CONCURRENT_MAX, &list);
+    buffer_deinit(&path);
+    cJSON_ArrayForEach(run, cJSON_GetObjectItemCaseSensitive(list, "executions")) {
+        const char *reason = member_string(run, "reason");
+        if (code != EXIT_CODE_OK || reason == NULL || has_group(groups, reason))
+            continue;
+        if (groups != NULL || (groups = cJSON_AddArrayToObject(answer, "waiting")) != NULL)
+            code = add_group(invocation, reference, run, groups);
+    }
+    cJSON_Delete(list);
+    return code;
+}
+
 /* --- text --- */
 
 static void append_line(struct invocation *invocation, const char *label, const struct buffer *text)
@@ -152,23 +221,55 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
     append_neighbour(invocation, "after", answer, "after", timezone);
 }
 
+static void describe_waiting(struct invocation *invocation, const cJSON *group)
+{
+    const cJSON *runs = cJSON_GetObjectItemCaseSensitive(group, "executions");
+    const char *reason = member_string(group, "reason"), *detail = member_string(group, "detail");
+    const int count = cJSON_GetArraySize(runs);
+    struct buffer text;
+    buffer_init(&text, TEXT_MAX);
+    buffer_appendf(&text, "now: %d %s (%s)", count, count == 1 ? "run waits" : "runs wait",
+                   reason != NULL ? reason : "?");
+    append_line(invocation, "", &text);
+    buffer_clear(&text);
+    buffer_appendf(&text, "  %s", detail != NULL ? detail : "");
+    append_line(invocation, "", &text);
+    buffer_clear(&text);
+    for (int i = 0; i < count && i < RUNS_NAMED; i++)
+        buffer_appendf(&text, "%s%s", i > 0 ? ", " : "", cJSON_GetArrayItem(runs, i)->valuestring);
+    if (count > RUNS_NAMED)
+        buffer_appendf(&text, " and %d more", count - RUNS_NAMED);
+    append_line(invocation, count > 1 ? "executions" : "execution", &text);
+    buffer_deinit(&text);
+}
+
+static int show_answer(struct invocation *invocation, const cJSON *answer)
+{
+    const cJSON *one;
+    if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
+        return invocation_show(invocation, answer);
+    cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(answer, "answers"))
+        describe(invocation, one, member_string(answer, "timezone"));
+    cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(answer, "waiting"))
+        describe_waiting(invocation, one);
+    return EXIT_CODE_OK;
+}
+
 int run_job_explain(struct invocation *invocation)
 {
     char reference[REFERENCE_SIZE], words[WORDS_SIZE];
     const char *text = given_time(&invocation->arguments, words);
     cJSON *answer;
-    const cJSON *one;
     int code = resolve_job(invocation, invocation->arguments.operands[0], reference);
     if (code == EXIT_CODE_OK)
         code = text != NULL ? ask_about(invocation, reference, text, &answer)
                             : ask_about_latest(invocation, reference, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
-        code = invocation_show(invocation, answer);
-    else
-        cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(answer, "answers"))
-            describe(invocation, one, member_string(answer, "timezone"));
+    if (text == NULL)
+        code = add_waiting(invocation, reference, answer);
+    if (code == EXIT_CODE_OK)
+        code = show_answer(invocation, answer);
     cJSON_Delete(answer);
     return code;
 }
