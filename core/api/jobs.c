@@ -223,6 +223,8 @@ static enum status append_health(const struct api *api, const struct caller *cal
 void open_runs_append(const struct run_counts *counts, struct buffer *out)
 {
     enum reason most = REASON_NONE;
+    if (counts->waiting == 0)
+        return;
     for (int reason = REASON_NONE + 1; reason < REASON_COUNT; reason++)
         if (counts->reasons[reason] > (most != REASON_NONE ? counts->reasons[most] : 0))
             most = (enum reason)reason;
@@ -236,8 +238,7 @@ static void append_open_runs(const struct api *api, uint64_t serial, struct buff
 {
     struct run_counts counts = {.running = 0};
     scheduler_count_runs(api->config.scheduler, serial, &counts);
-    if (counts.waiting > 0)
-        open_runs_append(&counts, out);
+    open_runs_append(&counts, out);
 }
 
 static enum status write_for(struct api *api, const struct caller *caller, struct state_view *view, const struct id *id,

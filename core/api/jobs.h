@@ -19,7 +19,8 @@ must_use enum status job_write_stored(const struct api *api, struct state_view *
 /* What the caller of the request sees whose handler runs. */
 enum plugin_reader job_reader(const struct api *api);
 void job_write_next(const struct api *api, uint64_t serial, struct buffer *out);
-void open_runs_append(const struct run_counts *counts, struct buffer *out); /* the member, after a comma */
+/* The member `open_runs` after a comma, if runs wait. */
+void open_runs_append(const struct run_counts *counts, struct buffer *out);
 
 enum { PING_URL_TEXT_SIZE = PUBLIC_URL_MAX + sizeof "/ping/" + PING_KEY_MAX };
 void job_ping_url(const struct api *api, const char *key,

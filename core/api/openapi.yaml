@@ -1408,7 +1408,7 @@ types:
     jobs: integer
     enabled: integer
     running: integer - runs, also those that wait for anything but an earlier run of their job
-    open_runs?: OpenRuns
+    open_runs?: OpenRuns - while runs wait
     attention: integer
     health: HealthCounts
   HealthCounts: map of integer - jobs, by HealthState

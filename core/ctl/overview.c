@@ -175,7 +175,7 @@ static void append_counts(const struct invocation *invocation, const struct over
         buffer_appendf(&text, "%.1f starts/s, ", overview->starts_per_second);
     if (cJSON_HasObjectItem(counts, "open_runs"))
         append_open_runs(cJSON_GetObjectItemCaseSensitive(counts, "open_runs"), &text);
-    else /* an older server */
+    else
         buffer_appendf(&text, "%" PRId64 " running", member_int(counts, "running", 0));
     buffer_appendf(&text, ", %" PRId64 " late", overview->late);
     append_line(invocation, out, "Runs:", overview->late > 0 ? CELL_BAD : CELL_PLAIN, &text);
