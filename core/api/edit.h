@@ -5,6 +5,7 @@
 #define CHRONOS_API_EDIT_H
 
 #include "api/idempotency.h"
+#include "api/job_links.h"
 #include "api/job_present.h"
 #include "api/job_warnings.h"
 #include "api/jobs.h"
@@ -72,8 +73,9 @@ struct edit {
         char by[PRINCIPAL_TEXT_SIZE]; /* name of the token; "": none */
     } written;
     struct buffer depends; /* jobs that the job depends on after this change, as in struct job_document */
-    bool sends_depends;    /* they are others than before */
-    bool is_shown;         /* the audit log shows the written document */
+    struct long_depends long_depends;
+    bool sends_depends; /* they are others than before */
+    bool is_shown;      /* the audit log shows the written document */
     char ping_key[PING_KEY_MAX + 1];
     struct job_warnings warnings; /* about the job's new document */
     struct id job, execution;
@@ -107,6 +109,7 @@ static inline bool edit_starts_run(enum edit_kind kind)
 enum edit_step {
     EDIT_PROPOSE,
     EDIT_ASK_EXECUTOR, /* ask on the thread pool, then build again */
+    EDIT_READ_DEPENDS, /* read edit->long_depends on the thread pool, then build again */
     EDIT_PREVIEW,      /* a dry run: change nothing */
     EDIT_WAIT,         /* a decision of the scheduler comes first: build again when it is applied */
     EDIT_REFUSE,

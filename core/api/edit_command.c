@@ -218,6 +218,7 @@ static bool parse_document(struct edit *edit, cJSON *input, const cJSON *stored,
     struct job_defaults defaults = defaults_of(edit);
     struct field_errors *errors = &next->refusal.errors;
     enum status code = STATUS_NO_MEMORY;
+    defaults.long_depends = &edit->long_depends;
     if (input == NULL)
         field_errors_add(errors, "", "out of memory");
     else if ((edit->allows_past ? job_finished_parse : job_document_parse)(input, stored, &defaults, ret, &code,
@@ -228,7 +229,10 @@ static bool parse_document(struct edit *edit, cJSON *input, const cJSON *stored,
         buffer_append(&edit->depends, ret->depends.data, ret->depends.size);
         return true;
     }
-    return refuse_document(edit, stored == NULL, code, next);
+    if (!edit->long_depends.is_wanted)
+        return refuse_document(edit, stored == NULL, code, next);
+    next->step = EDIT_READ_DEPENDS;
+    return false;
 }
 
 /* `stored` NULL: a new job. */

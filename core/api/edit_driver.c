@@ -57,6 +57,7 @@ static void confirm(struct operation *operation)
     struct edit *edit = operation->data;
     struct error err;
     edit->is_confirming = true;
+    long_depends_forget(&edit->long_depends);
     if (cluster_read_index(api->config.cluster, (struct waiter){operation_outcome, api, operation_token(operation)},
                            &err) != STATUS_OK)
         operation_refuse(operation, &err);
@@ -183,6 +184,21 @@ static void ask_executor(struct operation *operation, struct edit_next *next)
         leave_queue(edit);
 }
 
+static enum status read_depends(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    struct edit *edit = data;
+    (void)out;
+    return long_depends_read(&edit->long_depends, view, &edit->caller->scope, err);
+}
+
+static void on_depends_read(struct operation *operation, enum status status, const struct error *err)
+{
+    if (status == STATUS_OK)
+        attempt(operation);
+    else
+        operation_refuse(operation, err);
+}
+
 static void take_step(struct operation *operation, struct edit_next *next)
 {
     switch (next->step) {
@@ -192,6 +208,9 @@ static void take_step(struct operation *operation, struct edit_next *next)
     case EDIT_ASK_EXECUTOR:
         ask_executor(operation, next);
         plugin_params_deinit(&next->params); /* frees parameters that were not taken */
+        return;
+    case EDIT_READ_DEPENDS:
+        scan_for(operation, read_depends, on_depends_read);
         return;
     case EDIT_PREVIEW:
         answer_preview(operation, next);
@@ -255,6 +274,8 @@ static bool is_raced(enum edit_kind kind, enum status status)
  * useless. */
 static void try_anew(struct operation *operation, uint64_t met_index)
 {
+    struct edit *edit = operation->data;
+    long_depends_forget(&edit->long_depends);
     if (met_index > operation->api->applied_index)
         confirm(operation);
     else

@@ -32,6 +32,7 @@ void edit_free(struct edit *edit)
     buffer_deinit(&edit->overrides);
     buffer_deinit(&edit->written.document);
     buffer_deinit(&edit->depends);
+    long_depends_forget(&edit->long_depends);
     job_warnings_deinit(&edit->warnings);
     free(edit);
 }

@@ -28,18 +28,20 @@ struct job_document {
     struct job_warnings warnings;
 };
 
+struct long_depends;
 struct job_defaults {
     const struct config *config;
     const struct plugin_registry *registry;
-    const struct runner *runner; /* says which executors are available; NULL (fuzzing): every loaded one */
-    struct scheduler *scheduler; /* for time zones */
-    uint32_t feature_level;      /* of the cluster; options of a higher level are refused */
-    int64_t now_ms;              /* a schedule without a run after this time is refused */
-    const struct id *job;        /* for which H picks its values; NULL: not known */
-    const struct scope *scope;   /* of the caller, for what the job depends on and names; NULL: all */
-    bool is_trial;               /* the config runs without a job, so it needs no tags */
-    bool is_dry_run;             /* variables may still be missing */
-    const struct state *state;   /* has the jobs that it may depend on, and variables; NULL (fuzzing): there are none */
+    const struct runner *runner;       /* says which executors are available; NULL (fuzzing): every loaded one */
+    struct scheduler *scheduler;       /* for time zones */
+    uint32_t feature_level;            /* of the cluster; options of a higher level are refused */
+    int64_t now_ms;                    /* a schedule without a run after this time is refused */
+    const struct id *job;              /* for which H picks its values; NULL: not known */
+    const struct scope *scope;         /* of the caller, for what the job depends on and names; NULL: all */
+    bool is_trial;                     /* the config runs without a job, so it needs no tags */
+    struct long_depends *long_depends; /* see job_links.h; NULL: every list is looked up at once */
+    bool is_dry_run;                   /* variables may still be missing */
+    const struct state *state; /* has the jobs that it may depend on, and variables; NULL (fuzzing): there are none */
 };
 
 /* `stored` (may be NULL) is the document that `input` replaces: it supplies the values of masked secrets. The function

@@ -9,6 +9,7 @@
 #include "api/job_scope.h"
 #include "api/job_table.h"
 #include "base/job_file.h"
+#include "base/json_members.h"
 #include "base/map.h"
 
 enum { ON_WORDS = 3, PATH_SIZE = 200, LISTED_SIZE = 160, REFERENCE_MAX = JOB_NAME_MAX };
@@ -429,13 +430,15 @@ static uint64_t find_own(struct state_view *view, const struct id *job)
 
 /* --- the fields --- */
 
-static void read_list(struct reading *r, const struct job_defaults *defaults, const cJSON *list,
-                      struct job_document *job)
+static void read_list(struct reading *r, const cJSON *list, struct buffer *out)
 {
     const cJSON *item;
     int index = 0;
-    r->scope = defaults->scope;
-    r->own = r->view != NULL ? find_own(r->view, defaults->job) : 0;
+    r->parents = calloc((size_t)cJSON_GetArraySize(list), sizeof *r->parents);
+    if (r->parents == NULL) {
+        field_refuse(r->fields, "depends_on", "out of memory");
+        return;
+    }
     cJSON_ArrayForEach(item, list)
         read_item(r, item, index++);
     qsort(r->parents, r->count, sizeof *r->parents, compare_parents);
@@ -443,10 +446,48 @@ static void read_list(struct reading *r, const struct job_defaults *defaults, co
     if (r->own != 0 && r->fields->errors->count == 0)
         check_cycle(r);
     for (uint32_t i = 0; i < r->count; i++) {
-        buffer_append(&job->depends, r->parents[i].id.bytes, sizeof r->parents[i].id.bytes);
-        buffer_append_char(&job->depends, (char)r->parents[i].on);
+        buffer_append(out, r->parents[i].id.bytes, sizeof r->parents[i].id.bytes);
+        buffer_append_char(out, (char)r->parents[i].on);
     }
-    job->spec.rules.depends_count = r->count;
+    free(r->parents);
+}
+
+void long_depends_forget(struct long_depends *depends)
+{
+    cJSON_Delete(depends->list);
+    free(depends->errors);
+    buffer_deinit(&depends->depends);
+    *depends = (struct long_depends){.list = NULL};
+}
+
+enum status long_depends_read(struct long_depends *depends, struct state_view *view, const struct scope *scope,
+                              struct error *err)
+{
+    depends->is_wanted = false;
+    if (depends->list == NULL || (depends->errors = calloc(1, sizeof *depends->errors)) == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    const struct fields fields = {.prefix = "", .errors = depends->errors};
+    buffer_init(&depends->depends, DEPENDS_BYTES_MAX);
+    read_list(&(struct reading){.fields = &fields, .view = view, .scope = scope, .own = depends->own}, depends->list,
+              &depends->depends);
+    return depends->depends.failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+static void take_long_list(const struct reading *r, struct long_depends *depends, const cJSON *list, struct buffer *out)
+{
+    const struct field_errors *found = depends->errors;
+    if (found == NULL || depends->own != r->own || !json_equal(depends->list, list)) {
+        long_depends_forget(depends);
+        *depends = (struct long_depends){.is_wanted = true, .list = cJSON_Duplicate(list, true), .own = r->own};
+        field_refuse(r->fields, "depends_on", "is not read yet");
+        return;
+    }
+    for (uint32_t i = 0; i < found->count && i < API_FIELD_ERRORS_MAX; i++)
+        field_errors_add(r->fields->errors, found->items[i].field, "%s", found->items[i].message);
+    if (found->count > API_FIELD_ERRORS_MAX)
+        r->fields->errors->count += found->count - API_FIELD_ERRORS_MAX;
+    r->fields->errors->is_of_state |= found->is_of_state;
+    buffer_append(out, depends->depends.data, depends->depends.size);
 }
 
 void depends_read(const struct fields *document, const struct job_defaults *defaults, struct job_document *job,
@@ -454,7 +495,7 @@ void depends_read(const struct fields *document, const struct job_defaults *defa
 {
     const cJSON *list = field_get(document, "depends_on");
     cJSON single, wrapped = {.type = cJSON_Array, .child = &single}; /* one job may stand without a list */
-    struct reading reading = {.fields = document};
+    struct reading reading = {.fields = document, .scope = defaults->scope};
     struct state_view view;
     struct error ignored;
     uint32_t any = field_choice(document, "depends_match", 0);
@@ -471,17 +512,17 @@ void depends_read(const struct fields *document, const struct job_defaults *defa
     }
     if (count == 0)
         return; /* depends_match alone means nothing */
-    reading.parents = calloc((size_t)count, sizeof *reading.parents);
-    if (reading.parents == NULL) {
-        field_refuse(document, "depends_on", "out of memory");
-        return;
-    }
-    if (defaults->state != NULL && state_view_begin(defaults->state, &view, &ignored) == STATUS_OK)
+    if (defaults->state != NULL && state_view_begin(defaults->state, &view, &ignored) == STATUS_OK) {
         reading.view = &view;
-    read_list(&reading, defaults, list, job);
+        reading.own = find_own(&view, defaults->job);
+    }
+    if (count > DEPENDS_INLINE_MAX && defaults->long_depends != NULL)
+        take_long_list(&reading, defaults->long_depends, list, &job->depends);
+    else
+        read_list(&reading, list, &job->depends);
     if (reading.view != NULL)
         state_view_end(&view);
-    free(reading.parents);
+    job->spec.rules.depends_count = (int64_t)(job->depends.size / DEPENDS_ITEM_SIZE);
     job->spec.rules.depends_any = any;
     if (any != 0)
         json_member_string(out, "depends_match", job_field_word("depends_match", any));

@@ -34,6 +34,19 @@ must_use enum status list_links(struct state_view *view, enum link_kind kind, ui
 void depends_read(const struct fields *document, const struct job_defaults *defaults, struct job_document *job,
                   struct json_writer *out);
 
+/* A list beyond DEPENDS_INLINE_MAX. depends_read copies it, sets `is_wanted` and reports an error. Its caller runs
+ * long_depends_read on the thread pool, and parses the document again. Starts zeroed. */
+struct long_depends {
+    bool is_wanted;
+    cJSON *list;
+    uint64_t own; /* serial of the job; 0: a new one */
+    struct buffer depends;
+    struct field_errors *errors; /* NULL: the list is not read */
+};
+must_use enum status long_depends_read(struct long_depends *depends, struct state_view *view, const struct scope *scope,
+                                       struct error *err);
+void long_depends_forget(struct long_depends *depends); /* call it before a parse that needs a newer state */
+
 /* What the job depends on, as in job_document.depends; `out` was initialised. */
 must_use enum status depends_load(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err);
 /* The list as users write it: names, or objects with `on`. `view` NULL: ids in place of names, which stay right if a

@@ -117,6 +117,7 @@ enum {
     PAUSE_REASON_MAX = 1024,
     PAUSE_KEPT_DAYS = 7,         /* after its end: slots that are decided late go by it */
     DEPENDS_ON_MAX = 10000,      /* jobs that one waits for */
+    DEPENDS_INLINE_MAX = 256,    /* of them that the event loop looks up itself; the thread pool takes longer lists */
     LINKS_FOLLOWED_MAX = 100000, /* by the search for a cycle */
     BACKFILLS_MAX = 1000,        /* of all jobs: the leader looks at each of them in every turn */
     BACKFILL_SLOTS_MAX = 100000,

@@ -417,6 +417,16 @@ class LoopTest(TestCase):
             self.assertGreater(expected[0], rfc3339(NOW + (days - 2) * DAY))
             self.assertEqual([admin.ask("GET", "jobs/hard").json["next_run"] for _ in range(2)], 2 * expected)
 
+    def test_long_lists_of_parents_are_checked_as_short_ones(self):
+        admin = Caller(self.new_node().start(), "admin", ADMIN)
+        names = [plain_name(i) for i in range(LIMITS["DEPENDS_INLINE_MAX"] + 1)]
+        store_jobs(admin, [job(name) for name in names] + [job("foreign", tags={"team": "b"})])
+        scoped = Caller(admin.node, "scoped", admin.ask("POST", "tokens", {"name": "scoped", "role": "editor", "tags": {"team": "a"}}).json["token"])
+        self.assertEqual(sorted(scoped.ask("POST", "jobs", job("join", depends_on=names)).json["depends_on"]), names)
+        self.assertEqual(len(scoped.ask("PATCH", "jobs/join", {"description": "other"}).json["depends_on"]), len(names))
+        for last, words in (("foreign", "there is no job"), ("join", "cycle"), (names[0], "given twice")):
+            self.problem(scoped.send("PUT", "jobs/join", job("join", depends_on=[*names, last])), 422, "INVALID", words)
+
     def test_no_request_holds_the_loop(self):
         self.turns = {}
         node = self.new_node()
