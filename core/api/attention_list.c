@@ -18,6 +18,8 @@ struct item {
 struct overview {
     uint32_t finished_count; /* of `items` */
     struct attention_scan scan;
+    uint32_t counted; /* of the scan's entries, for `runs` */
+    struct run_counts runs;
     uint32_t limit, count;
     struct item *items;
     size_t notifiers_begin; /* in the text, behind the items */
@@ -77,11 +79,27 @@ static void append_next_run(const struct api *api, uint64_t serial, struct buffe
     }
 }
 
+/* The runs of a token for some jobs. False: the slice is over. */
+static bool count_runs_of_scope(const struct api *api, struct overview *overview, struct turn_slice slice)
+{
+    while (overview->counted < overview->scan.entry_count) {
+        const uint64_t serial = overview->scan.entries[overview->counted++].serial;
+        if (serial == 0)
+            continue;
+        scheduler_count_runs(api->config.scheduler, serial, &overview->runs);
+        if (turn_slice_is_over(slice))
+            return false;
+    }
+    return true;
+}
+
 static bool finish_attention(struct api *api, void *data, struct bytes read, struct buffer *out,
                              struct turn_slice slice)
 {
     static const char head[] = "{\"attention\":[";
     struct overview *overview = data;
+    if (!count_runs_of_scope(api, overview, slice))
+        return false;
     if (overview->finished_count == 0)
         buffer_append_string(out, head);
     while (overview->finished_count < overview->count) {
@@ -100,6 +118,9 @@ static bool finish_attention(struct api *api, void *data, struct bytes read, str
     buffer_appendf(out, ",\"counts\":{\"jobs\":%u,\"enabled\":%u,\"running\":%llu,\"attention\":%u",
                    overview->scan.counts.jobs, overview->scan.counts.enabled,
                    (unsigned long long)overview->scan.counts.running, overview->scan.counts.attention);
+    if (scope_is_all(&overview->scan.scope))
+        scheduler_count_runs(api->config.scheduler, 0, &overview->runs);
+    open_runs_append(&overview->runs, out);
     attention_scan_append_health(&overview->scan, out);
     buffer_append_string(out, "}}");
     return true;

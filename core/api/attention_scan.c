@@ -107,8 +107,10 @@ static enum status take_scope(struct attention_scan *scan, struct state_view *vi
 {
     for (uint32_t i = 0; i < scan->entry_count; i++) {
         struct job_entry *entry = &scan->entries[i];
-        if (!scope_has_job(view, entry->serial, &scan->scope))
+        if (!scope_has_job(view, entry->serial, &scan->scope)) {
+            entry->serial = 0;
             continue;
+        }
         scan->counts.jobs += !entry->is_hidden;
         scan->counts.enabled += entry->is_enabled && !entry->is_hidden;
         scan->counts.health[HEALTH_DISABLED] += job_entry_is_disabled(entry);

@@ -14,7 +14,7 @@ struct attention_candidate {
 struct attention_scan {
     struct attention_reader reader;
     struct scope scope;
-    struct job_entry *entries; /* a copy, if the scope is not all jobs */
+    struct job_entry *entries; /* a copy, if the scope is not all jobs; once read, others have serial 0 */
     uint32_t entry_count;
     uint64_t *copied_bytes; /* by all scans; NULL: this one has no copy */
     bool is_of_list;

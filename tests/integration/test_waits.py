@@ -6,6 +6,7 @@ import unittest
 
 from ctl import CTL
 from harness import DEADLINE_S, Node, TestCase, wait_for
+from test_pauses_of_teams import JOBS, Case, job
 
 
 class Waits(TestCase):
@@ -34,6 +35,7 @@ class Waits(TestCase):
         shown = self.ctl("job", "get", "many")
         self.assertIn(" 2 running, 4 waiting (team_limit)\n", shown)
         self.assertNotIn("\nrunning:", shown)
+        self.assertIn(" 2 running, 4 waiting (team_limit), ", self.ctl("status"))
         self.assertRegex(self.ctl("job", "explain", "many"),
                          rf'now: 4 runs wait \(team_limit\)\n.*The team "a" has max_running 2.\n +executions {runs[-1]["id"]}, .* and 1 more\n')
         self.assertNotIn("now:", self.ctl("job", "explain", "many", "yesterday", "02:00"))
@@ -49,6 +51,16 @@ class Waits(TestCase):
         wait_for(lambda: node.get("/api/v1/jobs/tick/executions?status=skipped").json["executions"], "a skipped run")
         self.assertRegex(self.ctl("job", "missed", "tick"), r"Z +1 +no_node +\S+Z +exec_\w+ was skipped")
         self.assertEqual([one["reason"] for one in json.loads(self.ctl("job", "missed", "tick", "--limit", "1", "-o", "json"))["skipped"]], ["no_node"])
+
+
+class OfScopes(Case):
+    def test_a_token_counts_only_its_own_runs(self):
+        for who, name, count in ((self.a, "a", 1), (self.b, "b", 2)):
+            self.must(who, "POST", JOBS, job(name, name, concurrency="queue_all", placement={"tags": {"disk": "ssd"}}))
+            for _ in range(count):
+                self.must(who, "POST", f"{JOBS}/{name}/trigger")
+        counts = [self.must(who, "GET", "/api/v1/attention")["counts"]["open_runs"] for who in (self.a, self.b, self.root)]
+        self.assertEqual([(one["running"], one["waiting"]) for one in counts], [(0, 1), (0, 2), (0, 3)])
 
 
 if __name__ == "__main__":
