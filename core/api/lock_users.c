@@ -45,6 +45,7 @@ struct run_locks {
     uint64_t serial;
     bool is_waiting;
     size_t size; /* 0: it neither holds nor waits for one */
+    enum reason reason;
     char names[JOB_LOCKS_MAX * JOB_NAME_TEXT_SIZE];
 };
 
@@ -67,6 +68,7 @@ static enum status read_run_locks(struct state_view *view, const struct id *exec
     if (status != STATUS_OK)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     ret->serial = run.serial;
+    ret->reason = run.reason;
     ret->is_waiting = run.phase != PHASE_ASSIGNED && run.phase != PHASE_RUNNING;
     if (!ret->is_waiting)
         keep_names(ret, run.extras.locks);
@@ -210,6 +212,8 @@ enum status lock_wait_append(struct state_view *view, const struct id *execution
     enum status status = read_run_locks(view, execution, &locks, err);
     if (status != STATUS_OK || locks.size == 0 || !locks.is_waiting || out->failed != STATUS_OK)
         return status;
+    if (locks.reason == REASON_NO_NODE || locks.reason == REASON_CAPACITY || reason_is_team(locks.reason))
+        return STATUS_OK; /* a free lock would not let it start */
     status = find_obstacle(view, (struct bytes){locks.names, locks.size}, &lock, &holders, err);
     if (status != STATUS_OK)
         return status;

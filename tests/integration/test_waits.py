@@ -48,6 +48,7 @@ class Waits(TestCase):
         node.create(name="locked", schedule="@manually", command="true", locks=["db"], placement={"tags": {"disk": "ssd"}})
         run = node.trigger("locked")
         self.reaches(run, "no_node")
+        self.assertNotIn("waits_for", node.execution(run["id"]))
         wait_for(lambda: node.get("/api/v1/jobs/tick/executions?status=skipped").json["executions"], "a skipped run")
         self.assertRegex(self.ctl("job", "missed", "tick"), r"Z +1 +no_node +\S+Z +exec_\w+ was skipped")
         self.assertEqual([one["reason"] for one in json.loads(self.ctl("job", "missed", "tick", "--limit", "1", "-o", "json"))["skipped"]], ["no_node"])
