@@ -11,6 +11,7 @@
 #include "base/job_file.h"
 #include "base/json_members.h"
 #include "base/map.h"
+#include "state/selection.h"
 
 enum { ON_WORDS = 3, PATH_SIZE = 200, LISTED_SIZE = 160, REFERENCE_MAX = JOB_NAME_MAX };
 static_assert(DEPENDS_ITEM_SIZE == sizeof(struct id) + 1, "an item is an id and an enum link_on");
@@ -78,12 +79,11 @@ static const char *word_of(uint8_t on)
 static bool read_name(struct state_view *view, const struct id *id, char *out)
 {
     struct job_row row;
-    struct job_spec spec;
     struct error ignored; /* without the name there is no list */
-    if (state_get_job(view, id, &row, &ignored) != STATUS_OK ||
-        state_get_spec(view, row.serial, &spec, &ignored) != STATUS_OK)
+    if (state_get_job(view, id, &row, &ignored) != STATUS_OK)
         return false;
-    memcpy(out, spec.name, JOB_NAME_TEXT_SIZE);
+    const struct bytes name = document_member_text(row.document, "name");
+    (void)snprintf(out, JOB_NAME_TEXT_SIZE, "%.*s", (int)name.size, (const char *)name.data); /* a name fits */
     return true;
 }
 
