@@ -228,8 +228,10 @@ static bool look_again(struct api *api, const struct http_request *request)
 /* Another node may have revoked the token a moment ago. True: an answer follows. */
 static bool confirm_token(struct api *api, const struct http_request *request, const struct route *route)
 {
-    return (route->flags & ROUTE_DIRECT) != 0 && (api->caller.is_issued || api->caller.is_session) &&
-           !api->is_confirmed && api_confirm_caller(api, request, handle_again);
+    if ((route->flags & ROUTE_DIRECT) == 0 || !(api->caller.is_issued || api->caller.is_session) || api->is_confirmed)
+        return false;
+    api_confirm_or_refuse(api, request, handle_again);
+    return true;
 }
 
 static bool is_old_chronosctl(const struct http_request *request)

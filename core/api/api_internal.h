@@ -153,6 +153,8 @@ bool api_confirm(struct api *api, const struct http_request *request);
  * kept. */
 typedef void (*confirmed_again)(struct api *api, const struct http_request *request);
 must_use bool api_confirm_caller(struct api *api, const struct http_request *request, confirmed_again again);
+/* The same, but it refuses the request if the state cannot be made current. `again` NULL: the handler. */
+void api_confirm_or_refuse(struct api *api, const struct http_request *request, confirmed_again again);
 /* Calls the handler of the request when the state is current. */
 void api_read_consistent(struct api *api, const struct http_request *request);
 /* What a read waits for, at most 5 s. */

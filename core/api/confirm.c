@@ -98,7 +98,7 @@ static void on_read_index(struct operation *operation, const struct outcome *out
     }
     operation->api->caller = operation->caller;
     operation->api->is_confirmed = true;
-    dispatch(operation->api, &kept->request);
+    (kept->again != NULL ? kept->again : dispatch)(operation->api, &kept->request);
     operation->api->is_confirmed = false;
     operation_end(operation);
 }
@@ -132,12 +132,18 @@ bool api_confirm_caller(struct api *api, const struct http_request *request, con
 
 void api_read_consistent(struct api *api, const struct http_request *request)
 {
+    api_confirm_or_refuse(api, request, NULL);
+}
+
+void api_confirm_or_refuse(struct api *api, const struct http_request *request, confirmed_again again)
+{
     struct error err;
     struct kept_request *kept = keep_request(request);
     if (kept == NULL) {
         answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
         return;
     }
+    kept->again = again;
     struct operation *operation = operation_begin(api, request, on_read_index, kept, discard_kept);
     if (operation == NULL)
         return;

@@ -800,7 +800,9 @@ static void build_replay(struct edit *edit, struct edit_next *next)
         return;
     }
     if (job_rights_check_replay(edit->api, edit->caller, old.document, old.present, buffer_bytes(&edit->overrides),
-                                err) != STATUS_OK) {
+                                err) != STATUS_OK ||
+        ((edit->overrides.size > 0 || old.cause.job_version != old.present_version) &&
+         team_check_author(edit->api, &edit->caller->scope, old.present, err) != STATUS_OK)) {
         (void)refuse(next, false); /* always returns false */
     } else if (edit->dry_run) {
         buffer_clear(&edit->written.document);

@@ -149,9 +149,10 @@ static void scratch_clear(struct buffer *scratch, size_t limit)
 static void set_credential(struct command_origin *origin, const struct caller *caller)
 {
     static_assert(sizeof caller->digest == sizeof origin->credential.digest, "both are a SHA-256");
-    origin->credential.kind = caller->is_issued    ? CREDENTIAL_TOKEN
-                              : caller->is_session ? CREDENTIAL_SESSION
-                                                   : CREDENTIAL_NONE;
+    static const uint8_t none[sizeof caller->digest];
+    if (memcmp(caller->digest, none, sizeof none) == 0)
+        return;
+    origin->credential.kind = caller->is_session ? CREDENTIAL_SESSION : CREDENTIAL_TOKEN;
     memcpy(origin->credential.digest, caller->digest, sizeof caller->digest);
 }
 

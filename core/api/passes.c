@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/level.h"
+
 enum {
     REQUEST_MAX = 1 << 20, /* a longer one is not passed */
     TYPE_SIZE = 64,
@@ -15,8 +17,9 @@ static const char *const kept[HEADERS_KEPT] = {"If-Match", "If-None-Match", "Ide
 
 /* --- messages (docs/formats.md, "Passed requests") --- */
 
-static void encode_request(const struct caller *caller, const struct http_request *request, struct buffer *out)
+static void encode_request(const struct api *api, const struct http_request *request, struct buffer *out)
 {
+    const struct caller *caller = &api->caller;
     static const uint8_t none[16];
     put_u8(out, (uint8_t)request->method);
     put_blob(out, request->path.data, request->path.size);
@@ -34,6 +37,8 @@ static void encode_request(const struct caller *caller, const struct http_reques
         put_blob(out, value.data, value.size);
     }
     put_blob(out, request->body.data, request->body.size);
+    if (cluster_feature_level(api->config.cluster) >= LEVEL_ROUNDS)
+        buffer_append(out, caller->digest, sizeof caller->digest);
 }
 
 struct passed_request {
@@ -69,6 +74,8 @@ static bool decode_request(struct bytes message, struct passed_request *ret)
             ret->headers[request->header_count++] = (struct http_header){{kept[i], strlen(kept[i])}, value};
     }
     request->body = take_blob(&r);
+    if (r.at < r.end)
+        take_raw(&r, caller->digest, sizeof caller->digest);
     if (!reader_done(&r) || method >= METHOD_COUNT || role >= ROLE_COUNT || tags.size > sizeof caller->scope.tags ||
         request->path.size == 0)
         return false;
@@ -213,7 +220,7 @@ bool pass_to_member(struct api *api, const struct http_request *request, const c
     memcpy(pass->node, node, sizeof node);
     buffer_init(&pass->answer, OUTPUT_PIECE_MAX);
     buffer_init(&pass->request, REQUEST_MAX);
-    encode_request(&api->caller, request, &pass->request);
+    encode_request(api, request, &pass->request);
     if (pass->request.failed != STATUS_OK) {
         discard(pass);
         return false;

@@ -54,6 +54,7 @@ struct resource_edit {
     int http_status;
     bool is_confirming, is_confirmed; /* as in struct edit */
     uint32_t tries;
+    uint64_t tries_until_ns;           /* monotonic; set by the first attempt that failed */
     char secret[TOKEN_TEXT_SIZE];      /* a new token, which only the answer to its request shows; "": none */
     char job_name[JOB_NAME_TEXT_SIZE]; /* of a notifier, for the executor's check */
     bool is_agreed;                    /* the executor has accepted the config that was made of `agreed_version` */

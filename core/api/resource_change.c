@@ -15,6 +15,8 @@
 
 enum { BODIES_MAX = 64 << 20, HEADERS_SIZE = 320 };
 
+#define RETRIES_NS UINT64_C(5000000000) /* of many changes of one resource, only one wins each round */
+
 static void attempt(struct operation *operation);
 
 static void discard(void *data)
@@ -180,7 +182,10 @@ static bool begin_retry(struct operation *operation)
 {
     struct resource_edit *edit = operation->data;
     struct error err;
-    if (edit->tries++ < API_RETRIES_MAX)
+    const uint64_t now_ns = api_monotonic_ns(edit->api);
+    if (edit->tries++ == 0)
+        edit->tries_until_ns = now_ns + RETRIES_NS;
+    if (edit->tries <= API_RETRIES_MAX || now_ns < edit->tries_until_ns)
         return true;
     (void)error_set(&err, STATUS_CONFLICT, "the %s was changed by others each of the %u times that this was tried",
                     edit->type->noun, edit->tries); /* the next line sends it */
@@ -665,6 +670,8 @@ void resource_change(struct api *api, const struct http_request *request, const 
     edit->caller = &operation->caller;
     if (edit->has_key && idempotency_hold(operation, &edit->key, &err) != STATUS_OK)
         operation_refuse(operation, &err);
+    else if (type->has_tags && !scope_is_all(&edit->caller->scope))
+        confirm(operation); /* another team may have the name by now, with the same version */
     else
         attempt(operation);
 }

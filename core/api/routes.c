@@ -20,11 +20,11 @@ const struct route api_routes[] = {
     {METHOD_POST, "/api/v1/cluster/join", handle_cluster_join, ROLE_ADMINISTRATOR | ROUTE_DIRECT},
     {METHOD_POST, "/api/v1/cluster/transfer-leadership", handle_cluster_transfer, ROLE_ADMINISTRATOR | ROUTE_DIRECT},
     {METHOD_GET, "/api/v1/cluster/snapshots", handle_snapshot_list, ROLE_VIEWER},
-    {METHOD_POST, "/api/v1/cluster/snapshots", handle_snapshot_take, ROLE_ADMINISTRATOR | ROUTE_DIRECT},
+    {METHOD_POST, "/api/v1/cluster/snapshots", handle_snapshot_take, ROLE_ADMINISTRATOR},
     {METHOD_GET, "/api/v1/cluster/snapshots/:snapshot", handle_snapshot_get, ROLE_ADMINISTRATOR},
     /* names of version 0.1 */
     {METHOD_GET, "/api/v1/cluster/snapshot", handle_snapshot_list, ROLE_VIEWER},
-    {METHOD_POST, "/api/v1/cluster/snapshot", handle_snapshot_take, ROLE_ADMINISTRATOR | ROUTE_DIRECT},
+    {METHOD_POST, "/api/v1/cluster/snapshot", handle_snapshot_take, ROLE_ADMINISTRATOR},
     {METHOD_GET, "/api/v1/cluster/snapshot/:snapshot", handle_snapshot_get, ROLE_ADMINISTRATOR},
     {METHOD_GET, "/api/v1/cluster/nodes", handle_node_list, ROLE_VIEWER | ROUTE_OF_NODE},
     {METHOD_DELETE, "/api/v1/cluster/nodes/:node", handle_cluster_remove, ROLE_ADMINISTRATOR | ROUTE_DIRECT},

@@ -116,6 +116,8 @@ static enum status search(struct api *api, struct state_view *view, struct upcom
     enum status status = state_get_job(view, &u->job, &row, err);
     if (status == STATUS_OK)
         status = state_get_spec(view, row.serial, &spec, err);
+    if (status == STATUS_NOT_FOUND)
+        return error_set(err, status, "the job was deleted during this request");
     if (status == STATUS_OK)
         status = job_spec_compile(&spec, api->config.scheduler, &schedule, err);
     if (status != STATUS_OK)

@@ -20,7 +20,7 @@ struct caller {
     bool is_wrong;                     /* he sent a token that this node does not know, and is nobody */
     bool is_issued;                    /* the token was made over the API */
     bool is_session;                   /* he signed in; neither: the token is one of auth.tokens_file */
-    uint8_t digest[TOKEN_DIGEST_SIZE]; /* of the token, if the state has it */
+    uint8_t digest[TOKEN_DIGEST_SIZE]; /* of the token, if the state has it; otherwise zero */
     /* chronosctl 0.1 or 0.2, whose `apply` and `diff` take each unknown member of a job, lock or notifier for a change
      */
     bool is_old_chronosctl;

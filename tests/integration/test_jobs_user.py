@@ -231,6 +231,7 @@ class SameUserTest(ServiceCase):
     def expect_same_user(self, node, why):
         self.assertEqual(self.run_command(node, "id -un"), "daemon\n")
         self.assertEqual(node.log().count("jobs run as daemon, the user of this node"), 1)
+        self.assertIn("with auth.local_administrator each job is an administrator", node.log())
         self.assertIn(why, node.log())
         self.assertEqual({status_of(node.process.pid)[f"Cap{name}"] for name in ("Inh", "Prm", "Eff", "Amb")}, {"0" * 16})
         # Rules that still hold.

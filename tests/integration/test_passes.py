@@ -36,6 +36,11 @@ class PassesTest(TestCase):
         self.assertEqual(self.node.post(f"{JOBS}?dry_run=true", hook("preview")).status, 200)
         self.assertEqual(self.node.get(f"{JOBS}/preview").status, 404)
 
+    def test_a_token_of_the_api(self):
+        mine = {"Authorization": "Bearer " + self.node.post("/api/v1/tokens", {"name": "ci", "role": "editor"}).json["token"]}
+        made = self.node.post(JOBS, hook("by-token"), headers=mine)
+        self.assertEqual((made.status, made.json.get("updated_by")), (201, "ci"), made)
+
     def test_refusals_and_repeats(self):
         self.problem(self.node.post(JOBS, hook("bad", webhook={"url": "nonsense"})), 422, "INVALID")
         key = {"Idempotency-Key": "one-key"}

@@ -88,6 +88,13 @@ class Teams(CtlCase):
         self.node.create(**job("etl-c"))
         self.problem(self.node.patch(f"{JOBS}/etl-c", {"command": "id"}, headers=by_name), 403, "FORBIDDEN", "another team")
         self.problem(self.node.post(f"{JOBS}/etl-c/trigger", {"config": {"command": "id"}}, headers=by_name), 403, "FORBIDDEN", "another team")
+        run = self.node.ended(self.node.trigger("etl-c", config={"command": "id"})["id"])
+        self.problem(self.node.post(f"/api/v1/executions/{run['id']}/replay", headers=by_name), 403, "FORBIDDEN", "another team")
+
+    def test_many_unconditional_changes_of_one_variable_succeed(self):
+        with ThreadPoolExecutor(40) as pool:
+            answers = list(pool.map(lambda i: self.node.put("/api/v1/variables/BUSY", {"value": str(i)}), range(40)))
+        self.assertEqual({answer.status for answer in answers}, {200, 201})
 
     def test_a_narrower_team_is_no_way_out_of_the_limits(self):
         self.team("web", max_jobs=1)

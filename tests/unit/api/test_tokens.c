@@ -92,6 +92,19 @@ static void apply_refuses_a_revoked_token(void **state)
     expect(200, NULL);
 }
 
+/* A node that is cut off cannot know whether the token is still valid. */
+static void a_test_of_a_config_needs_the_cluster(void **state)
+{
+    char header[HEADER_SIZE];
+    (void)state;
+    make_token("ci", "editor", "", header);
+    world.token = header;
+    world.refuses_reads = STATUS_NO_LEADER;
+    ask(METHOD_POST, "/api/v1/executors/shell/test", NULL, "{\"config\":{\"command\":\"true\"}}");
+    expect(503, "NO_LEADER");
+    world.token = NULL;
+}
+
 static void requests_are_checked(void **state)
 {
     static const struct {
@@ -330,6 +343,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
     const struct CMUnitTest tests[] = {
         TEST(a_token_is_shown_once),
+        TEST(a_test_of_a_config_needs_the_cluster),
         TEST(apply_refuses_a_revoked_token),
         TEST(requests_are_checked),
         TEST(names_are_unique),
