@@ -51,6 +51,7 @@ static void count_begun(struct queue *q, const struct transfer *t, size_t step)
     q->connections += connections_of(q, host->begun);
     lane_of(t)->begun += step;
     t->team_group->begun += step;
+    q->teams.begun += step;
 }
 
 static size_t three_quarters(size_t all)
@@ -65,10 +66,19 @@ static bool may_take(const struct group *lane, size_t used, size_t all)
     return used < three_quarters(all) || (used < all && lane->begun <= lane->quick && lane->begun < all - used);
 }
 
-static bool has_place(const struct transfer *t)
+/* If there are teams, `places` is what one team can get: the node has a third more, and at least one. */
+static size_t places_of_node(const struct transfer *t)
+{
+    return t->places + (t->places < 3 ? 1 : t->places / 3);
+}
+
+static bool has_place(const struct queue *q, const struct transfer *t)
 {
     size_t used = t->team_group->begun;
 
+    if (t->has_teams && t->places > 0 && !may_take(lane_of(t), q->teams.begun, places_of_node(t))) {
+        return false;
+    }
     return t->places < PLACES_SHARED_MIN ? t->places == 0 || used < t->places : may_take(lane_of(t), used, t->places);
 }
 
@@ -96,7 +106,7 @@ static enum queue_limit limit_of(const struct queue *q, const struct transfer *t
     if (host->begun >= most || (t->has_teams && lane_of(t)->begun >= three_quarters(most))) {
         return LIMIT_HOST;
     }
-    return has_place(t) && has_connection(q, t) ? LIMIT_NONE : LIMIT_NODE;
+    return has_place(q, t) && has_connection(q, t) ? LIMIT_NONE : LIMIT_NODE;
 }
 
 static bool awaits_probe(const struct queue *q, const struct transfer *t)

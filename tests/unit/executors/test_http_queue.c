@@ -142,6 +142,28 @@ static void test_streams_leave_a_quarter_of_the_places(void **state)
     assert_int_equal(take_all(), 192 - 31);
 }
 
+static void test_teams_together_leave_a_quarter_of_the_places(void **state)
+{
+    (void)state;
+    places = 12; /* of 16 */
+    add(1, "one", "a", 50);
+    assert_int_equal(take_all(), 9);
+    add(2, "two", "b", 50);
+    assert_int_equal(take_all(), 3);
+    add(3, "three", "c", 50);
+    assert_int_equal(take_all(), 1);
+}
+
+static void test_two_teams_share_two_places(void **state)
+{
+    (void)state;
+    places = 1; /* of 2 */
+    add(1, "one", "a", 5);
+    add(2, "two", "b", 5);
+    add(3, "three", "c", 5);
+    assert_int_equal(take_all(), 2);
+}
+
 static void test_few_places_are_all_used(void **state)
 {
     (void)state;
@@ -196,6 +218,8 @@ int main(void)
         TEST(test_slow_receivers_leave_connections_to_a_quick_one),
         TEST(test_one_receiver_leaves_a_quarter_of_the_places),
         TEST(test_streams_leave_a_quarter_of_the_places),
+        TEST(test_teams_together_leave_a_quarter_of_the_places),
+        TEST(test_two_teams_share_two_places),
         TEST(test_few_places_are_all_used),
         TEST(test_one_team_leaves_a_quarter),
         TEST(test_notifications_always_get_one),
