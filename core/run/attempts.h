@@ -73,8 +73,9 @@ struct attempt {
     struct run_report report;  /* FINISHED: the report; its texts are borrowed from this struct and the capture */
     bool report_queued, is_outboxed;
     struct attempt *next_report;
-    bool start_waits; /* it is in the list of start_reports.c */
-    bool is_deferred; /* the loop has handled `waits` (deferred.c) */
+    bool start_waits;   /* it is in the list of start_reports.c */
+    bool is_deferred;   /* the loop has handled `waits` (deferred.c) */
+    enum reason recall; /* why the executor was asked to give it back; NONE: it was not */
     uint64_t start_report_ms;
     struct attempt *next_start;
     void (*tried)(void *arg, const struct run_report *report); /* NULL: no trial (run.h) */

@@ -307,8 +307,9 @@ void attempt_disown(struct runner *runner, struct attempt *attempt)
     if (goes_on && attempt->given_up)
         return;
     bool begun = !dispatcher_take_back(attempt->dispatcher, attempt);
+    deferred_recall(runner, attempt, REASON_NODE_LOSS);
     LOG_WARN(
-        goes_on && begun
+        goes_on && begun && attempt->report.kind != REPORT_WAITS
             ? "the cluster counts a run of this node as lost: it continues because of on_lease_loss, but its result is ignored"
             : "the cluster counts a run of this node as lost: cancelling it",
         LOG_STRING("job", attempt->job_name), LOG_U64("attempt", attempt->number));

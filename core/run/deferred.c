@@ -1,5 +1,7 @@
 /* Attempts that wait in their executor (CHRONOS_DEFER). For the runner such an attempt is RUNNING, but it has no
  * timeout, and in place of its start the cluster learns that it waits. */
+#include <chronos/ext/defer.h>
+
 #include "run/run_internal.h"
 #include "state/level.h"
 
@@ -18,6 +20,8 @@ static void defer(struct runner *runner, struct attempt *attempt)
         return; /* older nodes do not know the report, so the run counts as started */
     attempt->report.kind = REPORT_WAITS;
     attempt->report.reason = REASON_CONNECTION;
+    if (!runner->has_lease || attempt->given_up) /* that happened during start() */
+        deferred_recall(runner, attempt, REASON_NODE_LOSS);
 }
 
 static void begin(struct runner *runner, struct attempt *attempt, const struct attempt_times *times)
@@ -48,9 +52,12 @@ static bool waits_in_state(const struct attempt *attempt)
     return attempt->phase == ATTEMPT_RUNNING && attempt->report.kind == REPORT_WAITS && attempt->tried == NULL;
 }
 
-bool deferred_is_given_back(const struct attempt *attempt, const struct attempt_times *times)
+enum reason deferred_given_back_for(const struct attempt *attempt, const struct attempt_times *times)
 {
-    return times->waits && waits_in_state(attempt) && attempt->cancel == REASON_SHUTDOWN;
+    if (!times->waits || !waits_in_state(attempt) || attempt->result.outcome != CHRONOS_OUTCOME_CANCELLED)
+        return REASON_NONE;
+    const bool is_of_node = attempt->cancel == REASON_SHUTDOWN || attempt->cancel == REASON_NODE_LOSS;
+    return is_of_node ? attempt->cancel : attempt->recall; /* a cancel during start() has no recall before it */
 }
 
 uint32_t deferred_count(const struct runner *runner)
@@ -63,13 +70,28 @@ uint32_t deferred_count(const struct runner *runner)
     return count;
 }
 
+void deferred_recall(struct runner *runner, struct attempt *attempt, enum reason reason)
+{
+    if (!waits_in_state(attempt) || attempt->recall != REASON_NONE)
+        return;
+    attempt->recall = reason;
+    dispatcher_cancel(attempt->dispatcher, attempt->token, (enum chronos_cancel_reason)CHRONOS_CANCEL_RECALL, 0);
+    instances_watch(runner);
+}
+
+void deferred_recall_all(struct runner *runner, enum reason reason)
+{
+    for (uint32_t i = 0; i < runner->attempts.capacity; i++)
+        if (runner->attempts.slots[i] != NULL)
+            deferred_recall(runner, runner->attempts.slots[i], reason);
+}
+
 /* One that was deferred a moment ago probably gets its connection at once, and may end as the others do. */
-void deferred_cancel_all(struct runner *runner)
+void deferred_recall_reported(struct runner *runner)
 {
     for (uint32_t i = 0; i < runner->attempts.capacity; i++) {
         struct attempt *attempt = runner->attempts.slots[i];
-        if (attempt != NULL && waits_in_state(attempt) && !attempt->start_waits &&
-            attempts_times(&runner->attempts, attempt).waits)
-            attempt_cancel(runner, attempt, REASON_SHUTDOWN);
+        if (attempt != NULL && !attempt->start_waits)
+            deferred_recall(runner, attempt, REASON_SHUTDOWN);
     }
 }

@@ -146,6 +146,7 @@ static void cancel_all(struct runner *runner)
     runner->drain.is_cancelling = true;
     if (runner->active > 0)
         LOG_WARN("cancelling runs: the node is shutting down", LOG_U64("count", runner->active));
+    deferred_recall_all(runner, REASON_SHUTDOWN);
     for (uint32_t i = 0; i < runner->attempts.capacity; i++)
         if (runner->attempts.slots[i] != NULL)
             attempt_cancel(runner, runner->attempts.slots[i], REASON_SHUTDOWN);
@@ -160,6 +161,7 @@ static void on_drain_look(uv_timer_t *timer)
     if (runner->stage == RUNNER_DRAINING && !runner->drain.is_cancelling &&
         runner_now_ms(runner) >= runner->drain.cancel_at_ms)
         cancel_all(runner);
+    deferred_recall_reported(runner);
     announce(runner);
     reports_flush(runner);
     drain_step(runner);
@@ -182,7 +184,7 @@ void runner_drain(struct runner *runner, int64_t timeout_ms, void (*withdrawn)(v
     if (!runner->has_lease)
         starts_walk(runner); /* gives back the runs that waited for a lease */
     instances_release_queues(runner, REASON_SHUTDOWN);
-    deferred_cancel_all(runner);
+    deferred_recall_reported(runner);
     for (uint32_t i = 0; i < runner->instance_count; i++)
         dispatcher_drain(runner->instances[i].dispatcher, timeout_ms);
     instances_watch(runner);

@@ -60,6 +60,7 @@ void on_lease_end(uv_timer_t *timer)
             LOG_U64("runs", runner->active), LOG_MS("lease", runner->config.lease_ms));
     else
         LOG_WARN("no leader has answered for nearly a lease: this node starts nothing");
+    deferred_recall_all(runner, REASON_NODE_LOSS);
     each_attempt(runner, cancel);
     reports_flush(runner);
 }
@@ -89,6 +90,7 @@ void lease_session_over(void *arg)
         return;
     LOG_WARN("this node was silent for longer than its lease, or is forgotten; it begins anew",
              LOG_U64("runs", runner->active));
+    deferred_recall_all(runner, REASON_NODE_LOSS);
     each_attempt(runner, attempt_disown);
     runner->has_lease = false;
     runner->lease_until_ms = 0;

@@ -171,10 +171,14 @@ void attempt_disown(struct runner *runner, struct attempt *attempt);
 /* deferred.c */
 void attempt_set_places(const struct runner *runner, struct attempt *attempt); /* before a dispatcher gets it */
 void deferred_follow(struct runner *runner, struct attempt *attempt, const struct attempt_times *times);
-/* Of a completed attempt: it has done nothing, and was cancelled because the node stops. */
-bool deferred_is_given_back(const struct attempt *attempt, const struct attempt_times *times);
+/* Of a completed attempt: why it is given back; NONE: it has ended. */
+enum reason deferred_given_back_for(const struct attempt *attempt, const struct attempt_times *times);
 uint32_t deferred_count(const struct runner *runner);
-void deferred_cancel_all(struct runner *runner);
+/* Asks the executor to give back an attempt that waits. No effect on others, or if it begins first. */
+void deferred_recall(struct runner *runner, struct attempt *attempt, enum reason reason);
+/* Call it before cancelling other attempts, because waiting ones would get their connections. */
+void deferred_recall_all(struct runner *runner, enum reason reason);
+void deferred_recall_reported(struct runner *runner); /* while the node drains */
 
 /* deadlines.c */
 void deadline_set(struct runner *runner, struct attempt *attempt, int64_t at_ms, bool last);

@@ -30,8 +30,9 @@ static void take_news(struct runner *runner, struct attempt *attempt)
     else if (has_returned)
         attempt_started(runner, attempt);
     deferred_follow(runner, attempt, &times);
-    if (times.completed && deferred_is_given_back(attempt, &times))
-        attempt_release(runner, attempt, REASON_SHUTDOWN);
+    const enum reason given_back = times.completed ? deferred_given_back_for(attempt, &times) : REASON_NONE;
+    if (given_back != REASON_NONE)
+        attempt_release(runner, attempt, given_back);
     else if (times.completed && attempt->phase <= ATTEMPT_RUNNING)
         attempt_completed(runner, attempt);
     attempts_reap(&runner->attempts, attempt);

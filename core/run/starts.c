@@ -5,6 +5,7 @@
 #include "base/logging.h"
 #include "run/run_internal.h"
 #include "run/variables.h"
+#include "state/recall.h"
 
 static bool is_ours(const struct runner *runner, const struct open_run *run)
 {
@@ -106,7 +107,9 @@ static void open_changed(struct runner *runner, const struct state_change *chang
     disown_others(runner, &run.execution, attempt);
     if (attempt != NULL && run.cancel != REASON_NONE)
         attempt_cancel(runner, attempt, run.cancel);
-    else if (ours && attempt == NULL && run.phase == PHASE_ASSIGNED && run.reason != REASON_CONNECTION &&
+    else if (attempt != NULL && run.phase == PHASE_ASSIGNED && reason_is_recall(run.reason))
+        deferred_recall(runner, attempt, run.reason);
+    else if (ours && attempt == NULL && run.phase == PHASE_ASSIGNED && !open_run_is_deferred(&run) &&
              (runner->has_lease || runner->stage != RUNNER_OPEN))
         begin(runner, &run); /* giving it back needs no lease */
 }

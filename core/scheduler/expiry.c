@@ -26,7 +26,7 @@ void expiries_of_job_changed(struct scheduler *s, const struct job *job)
 {
     for (struct run *run = job->runs; run != NULL; run = run->job_next)
         if (run->expiry.position != 0 || run->phase == PHASE_WAITING || /* it may be in a queue from now on */
-            (run->list != NULL && run->list != &s->orphans))
+            (run->list != NULL && run->list != &s->orphans && run->list != &s->recalls))
             expiry_watch(s, run);
 }
 

@@ -34,8 +34,15 @@ static bool is_listed(const struct scheduler *s, const struct run *run)
     return run->is_in_turn || run->list == &s->gated || run->list == &s->paused;
 }
 
+bool pause_recalls(struct scheduler *s, const struct run *run)
+{
+    return run->phase == PHASE_ASSIGNED && run->reason == REASON_CONNECTION && run_is_paused(s, run);
+}
+
 static bool must_move(struct scheduler *s, const struct run *run)
 {
+    if (run->list == NULL && !run->in_flight && pause_recalls(s, run))
+        return true;
     return is_listed(s, run) && (run->list == &s->paused) != run_is_paused(s, run);
 }
 
@@ -80,4 +87,32 @@ bool pause_pass_holds(struct scheduler *s, struct run *run)
 bool pause_pass_ends_turn(const struct scheduler *s)
 {
     return s->pause_pass.held >= PAUSE_SLICE_RUNS;
+}
+
+/* Their nodes give the runs back, and then the pause holds them like others (state/recall.h). */
+void pause_propose_recalls(struct scheduler *s)
+{
+    while (s->recalls.head != NULL) {
+        struct run_report items[DECISIONS_PER_ENTRY_MAX];
+        struct flight *flight = NULL;
+        uint32_t count = 0;
+        for (struct run *run; (run = s->recalls.head) != NULL && count < DECISIONS_PER_ENTRY_MAX;) {
+            if (pause_recalls(s, run)) { /* the pause may have ended since */
+                flight = flight != NULL ? flight : flight_begin(s, COMMAND_REPORT);
+                if (flight == NULL || !flight_add(flight, (union flight_item){.execution = run->execution}))
+                    break;
+                items[count++] = (struct run_report){.execution = run->execution,
+                                                     .attempt = run->attempt,
+                                                     .session = run->session,
+                                                     .kind = REPORT_WAITS,
+                                                     .reason = REASON_PAUSED};
+                run->in_flight = true;
+            }
+            run_list_remove(run);
+        }
+        if (flight == NULL)
+            return;
+        report_encode(items, count, &s->arena);
+        flight_end(s, flight);
+    }
 }

@@ -48,6 +48,13 @@ void place_free(struct scheduler *s, struct place *place)
     *place = (struct place){.team = NULL};
 }
 
+/* After a crash of the node nobody knows which requests it had sent. So with on_node_loss: fail they keep their places,
+ * and further runs stay with the leader. */
+static bool needs_no_place(const struct run *run)
+{
+    return run_is_deferred(run) && (run->job == NULL || !run->job->fails_with_node);
+}
+
 void node_occupy(struct scheduler *s, struct run *run)
 {
     if (run->node < 0 || !run_is_under_way(run))
@@ -57,7 +64,7 @@ void node_occupy(struct scheduler *s, struct run *run)
                                               .serial = run->serial,
                                               .node = s->nodes[run->node].session == run->session ? run->node : -1,
                                               .is_catchup = run->trigger == TRIGGER_CATCHUP,
-                                              .is_deferred = run_is_deferred(run)});
+                                              .is_deferred = needs_no_place(run)});
 }
 
 void node_vacate(struct scheduler *s, struct run *run)

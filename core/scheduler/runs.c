@@ -2,6 +2,7 @@
 #include <stddef.h>
 
 #include "scheduler/scheduler_internal.h"
+#include "state/recall.h"
 
 /* --- lists --- */
 
@@ -54,7 +55,7 @@ bool run_is_under_way(const struct run *run)
 
 bool run_is_deferred(const struct run *run)
 {
-    return run->phase == PHASE_ASSIGNED && run->reason == REASON_CONNECTION;
+    return run->phase == PHASE_ASSIGNED && reason_is_deferred((enum reason)run->reason);
 }
 
 struct run *job_oldest_run(const struct job *job)
@@ -136,6 +137,8 @@ void run_classify(struct scheduler *s, struct run *run)
         return;
     if (attempt_is_over(s, run, &reason) || run_is_stranded(s, run))
         run_list_push(&s->orphans, run);
+    else if (pause_recalls(s, run))
+        run_list_push(&s->recalls, run);
     else if (run->phase == PHASE_READY && !is_delayed(s, run))
         run_enqueue(s, run);
     else if ((run->phase == PHASE_BACKOFF || awaits_report(run)) &&
@@ -459,6 +462,7 @@ void runs_propose(struct scheduler *s, int64_t now_ms)
     assigning.count = 0;
     pause_pass_continue(s);
     propose_closes(s);
+    pause_propose_recalls(s);
     if (!runs_follow_teams(s))
         return;
     enqueue_retries(s, now_ms);

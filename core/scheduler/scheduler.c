@@ -175,6 +175,7 @@ static enum status put_job(struct scheduler *s, uint64_t serial, struct bytes ro
     bool is_edited = job->version != spec.version;
     job->version = spec.version;
     job->enabled = spec.enabled;
+    job->fails_with_node = spec.on_node_loss == NODE_LOSS_FAIL;
     job->concurrency = (uint8_t)spec.concurrency;
     job->missed_policy = (uint8_t)spec.missed_policy;
     job->catchup_window_ms = spec.catchup_window_ms;
@@ -498,7 +499,7 @@ static void init_rows(struct scheduler *s)
     map_init(&s->backfills);
     resources_init(s);
     s->events_ms = INT64_MAX;
-    s->orphans = s->gated = s->paused = (struct run_list){.count = 0};
+    s->orphans = s->recalls = s->gated = s->paused = (struct run_list){.count = 0};
 }
 
 static void clear(struct scheduler *s)

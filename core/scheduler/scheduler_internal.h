@@ -109,6 +109,7 @@ struct job {
     bool disabled_itself : 1;  /* MARKS_DISABLED_ITSELF */
     bool has_passed : 1;       /* scheduler.passes has its old mark */
     bool start_is_awaited : 1; /* runs of it in scheduler.retries wait until a node has started another one */
+    bool fails_with_node : 1;  /* on_node_loss: fail */
 };
 static_assert(sizeof(struct job) <= 112, "with 1,000,000 jobs, memory matters");
 
@@ -309,6 +310,7 @@ struct scheduler {
     struct node nodes[COMMAND_NODES_MAX];
     uint32_t node_count;
     struct run_list orphans;
+    struct run_list recalls; /* runs of paused jobs that wait for a connection */
     struct job *attention;
     uint64_t placements; /* number of the newest run that got a node */
     int64_t watched_ms;  /* monotonic: last call of scheduler_watch_leases */
@@ -596,6 +598,8 @@ void runs_follow_pauses(struct scheduler *s);  /* those that wait for a node may
 void pause_pass_continue(struct scheduler *s); /* once in each turn, before any run gets a node */
 /* For a run that is about to get a node. True: a pause holds it, and it has left its list. */
 bool pause_pass_holds(struct scheduler *s, struct run *run);
+bool pause_recalls(struct scheduler *s, const struct run *run); /* it waits on a node, and a pause holds it */
+void pause_propose_recalls(struct scheduler *s);
 bool pause_pass_ends_turn(const struct scheduler *s); /* it has held many runs; the others get nodes in the next turn */
 
 /* run_counts.c: call it with -1 before a change of the run's phase or reason, and with +1 afterwards */

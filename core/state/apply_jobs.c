@@ -4,6 +4,7 @@
 
 #include "state/rounds_internal.h"
 #include "state/members.h"
+#include "state/recall.h"
 
 /* --- the current job --- */
 
@@ -486,9 +487,12 @@ static enum status end_or_leave(struct apply *a, const struct id *execution, str
         struct run_end end = plain_end(a, RUN_CANCELLED, REASON_JOB_DELETED);
         return finish_run(a, &run, true, marks, &end);
     }
-    if (!cancel_running || run.cancel != REASON_NONE)
+    if (run.cancel != REASON_NONE || (!cancel_running && !open_run_is_deferred(&run)))
         return STATUS_OK;
-    run.cancel = REASON_JOB_DELETED;
+    if (cancel_running)
+        run.cancel = REASON_JOB_DELETED;
+    else
+        run.reason = REASON_JOB_DELETED; /* a recall */
     return save_open(a, &run);
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "state/apply_internal.h"
+#include "state/recall.h"
 
 /* --- the other runs to consider --- */
 
@@ -12,7 +13,7 @@ static enum reason held_by(const struct open_run *run)
 {
     bool has_no_node = run->reason == REASON_CAPACITY || run->reason == REASON_NO_NODE ||
                        run->reason == REASON_EXECUTOR_FAILED || reason_is_team(run->reason);
-    if (run->phase == PHASE_ASSIGNED && run->reason == REASON_CONNECTION)
+    if (open_run_is_deferred(run))
         return REASON_OVERLAP; /* its node has it */
     return run->phase == PHASE_READY && run->started_ms == 0 && has_no_node ? run->reason : REASON_NONE;
 }

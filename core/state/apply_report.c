@@ -4,6 +4,7 @@
 #include <chronos/executor.h>
 
 #include "state/apply_internal.h"
+#include "state/recall.h"
 
 static const int64_t retry_after_max_ms = INT64_C(24) * 3600 * 1000;
 enum { SIGNAL_EXIT_BASE = 128 }; /* a process that signal n ended gets 128 + n, as in a shell */
@@ -162,11 +163,13 @@ static enum status finish_attempt(struct apply *a, struct open_run *run, struct 
 static enum status release_attempt(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason)
 {
     bool is_quarantined = (marks->flags & MARKS_IS_QUARANTINED) != 0;
-    if (run->cancel != REASON_NONE || marks->deleted || is_quarantined) {
-        struct run_end end = plain_end(a, RUN_CANCELLED,
-                                       run->cancel != REASON_NONE ? run->cancel
-                                       : marks->deleted           ? REASON_JOB_DELETED
-                                                                  : REASON_QUARANTINED);
+    enum reason cancel = run->cancel != REASON_NONE ? run->cancel
+                         : marks->deleted           ? REASON_JOB_DELETED
+                         : is_quarantined           ? REASON_QUARANTINED
+                                                    : REASON_NONE;
+    if (cancel != REASON_NONE || reason_skips_recalled(run->reason)) {
+        struct run_end end =
+            cancel != REASON_NONE ? plain_end(a, RUN_CANCELLED, cancel) : plain_end(a, RUN_SKIPPED, run->reason);
         enum status status = finish_run(a, run, true, marks, &end);
         return status ? status : save_marks(a, run->serial, marks);
     }
@@ -188,6 +191,8 @@ static enum status start_attempt(struct apply *a, struct open_run *run, const st
 
 static enum status note_wait(struct apply *a, struct open_run *run, enum reason reason)
 {
+    if (run->phase == PHASE_ASSIGNED && reason_is_recall(run->reason))
+        return STATUS_OK; /* a repeated report does not undo a recall */
     run->reason = reason;
     return save_open(a, run);
 }

@@ -4,6 +4,7 @@
 
 #include "state/rounds_internal.h"
 #include "state/members.h"
+#include "state/recall.h"
 
 /* --- tallies --- */
 
@@ -120,13 +121,24 @@ enum status disable_job(struct apply *a, struct job_spec *spec, struct job_marks
 /* --- the end of a run --- */
 
 /* Triggers, replays and backfills go on when a person disables the job. */
-static bool is_skipped_for(const struct open_run *run, enum reason reason)
+static bool is_skipped_for(const struct apply *a, const struct open_run *run, enum reason reason)
 {
-    if (run->attempt > 0 || run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING)
+    bool was_tried = a->is_level_3 ? run->history_count > 0 : run->attempt > 0; /* not an attempt that was given back */
+    if (was_tried || (run->phase == PHASE_ASSIGNED && !open_run_is_deferred(run)) || run->phase == PHASE_RUNNING)
         return false;
     bool is_due =
         run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_DEPENDENCY;
     return reason != REASON_DISABLED || (is_due && !run_is_old(run));
+}
+
+static enum status skip_or_recall(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason)
+{
+    if (open_run_is_deferred(run)) {
+        run->reason = reason;
+        return save_open(a, run);
+    }
+    struct run_end end = plain_end(a, RUN_SKIPPED, reason);
+    return finish_run(a, run, true, marks, &end);
 }
 
 enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks *marks, enum reason reason,
@@ -138,10 +150,9 @@ enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks
         struct id execution = a->state->open_runs[i].execution;
         struct open_run run;
         status = need_open(a, &execution, &run);
-        if (status || !is_skipped_for(&run, reason) || (only_queued && run.phase != PHASE_WAITING))
+        if (status || !is_skipped_for(a, &run, reason) || (only_queued && run.phase != PHASE_WAITING))
             continue;
-        struct run_end end = plain_end(a, RUN_SKIPPED, reason);
-        status = finish_run(a, &run, true, marks, &end);
+        status = skip_or_recall(a, &run, marks, reason);
     }
     return status;
 }

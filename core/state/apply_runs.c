@@ -1,6 +1,7 @@
 /* ASSIGN, CANCEL, CLOSE, NODE_UP: runs get a node, lose it, and end. */
 #include <string.h>
 
+#include "state/recall.h"
 #include "state/rounds_internal.h"
 
 /* --- ends of runs --- */
@@ -420,6 +421,8 @@ static enum status may_take_over(struct apply *a, const struct open_run *run, co
 enum status lose_attempt(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason, bool gone)
 {
     bool again = false;
+    if (run->cancel == REASON_NONE && open_run_is_deferred(run) && reason_skips_recalled(run->reason))
+        run->cancel = run->reason; /* no other node starts it; not skipped, because it may have begun */
     bool cancelled = run->cancel != REASON_NONE;
     bool nowhere = run->pinned && gone; /* the other nodes have their own runs */
     enum status status = cancelled || nowhere ? STATUS_OK : may_take_over(a, run, marks, &again);

@@ -169,6 +169,42 @@ static bool limit_connections(const struct engine *e)
            curl_multi_setopt(e->multi, CURLMOPT_MAXCONNECTS, (long)e->queue.max_connections) == CURLM_OK;
 }
 
+static const char *cancel_text(int32_t reason)
+{
+    switch (reason) {
+    case CHRONOS_CANCEL_USER:
+        return "cancelled on request";
+    case CHRONOS_CANCEL_TIMEOUT:
+        return "cancelled: the run's timeout ran out";
+    case CHRONOS_CANCEL_REPLACED:
+        return "cancelled: a newer run replaces it";
+    case CHRONOS_CANCEL_SHUTDOWN:
+        return "cancelled: the node stops";
+    case CHRONOS_CANCEL_LEASE:
+        return "cancelled: the node lost its lease";
+    case CHRONOS_CANCEL_DELETED:
+        return "cancelled: the job was deleted";
+    default:
+        return "cancelled";
+    }
+}
+
+/* False: a cancellation came first, and the run has ended. */
+static bool claim(struct engine *e, struct transfer *t)
+{
+    (void)pthread_mutex_lock(&e->lock);
+    t->is_claimed = !t->cancel_posted;
+    (void)pthread_mutex_unlock(&e->lock);
+    if (!t->is_claimed) {
+        complete_with(e, t, CHRONOS_OUTCOME_CANCELLED, cancel_text(t->cancel_reason));
+        return false;
+    }
+    if (e->settings.defer != NULL) {
+        e->settings.defer->begin(e->settings.host, t->token);
+    }
+    return true;
+}
+
 static void begin(struct engine *e, struct transfer *t)
 {
     char name[BREAKER_NAME_SIZE];
@@ -176,8 +212,8 @@ static void begin(struct engine *e, struct transfer *t)
     if (refuse(e, t)) { /* the host may have failed while this request waited */
         return;
     }
-    if (e->settings.defer != NULL && t->easy == NULL) {
-        e->settings.defer->begin(e->settings.host, t->token);
+    if (!t->is_claimed && !claim(e, t)) {
+        return;
     }
     breaker_begin(&e->breaker, transfer_breaker_name(t, name), t);
     t->easy = t->easy == NULL ? handles_take(&e->handles) : t->easy;
@@ -215,26 +251,6 @@ static int poll_ms(const struct engine *e)
     int64_t left_ms = (e->queue.next_end_ns - host->ops->now(host, CHRONOS_CLOCK_MONOTONIC)) / 1000000;
 
     return left_ms < 0 ? 0 : left_ms < POLL_MS ? (int)left_ms + 1 : POLL_MS;
-}
-
-static const char *cancel_text(int32_t reason)
-{
-    switch (reason) {
-    case CHRONOS_CANCEL_USER:
-        return "cancelled on request";
-    case CHRONOS_CANCEL_TIMEOUT:
-        return "cancelled: the run's timeout ran out";
-    case CHRONOS_CANCEL_REPLACED:
-        return "cancelled: a newer run replaces it";
-    case CHRONOS_CANCEL_SHUTDOWN:
-        return "cancelled: the node stops";
-    case CHRONOS_CANCEL_LEASE:
-        return "cancelled: the node lost its lease";
-    case CHRONOS_CANCEL_DELETED:
-        return "cancelled: the job was deleted";
-    default:
-        return "cancelled";
-    }
 }
 
 /* The receiver may have acted on the request. Closing the connection lets it notice the end. */
@@ -418,7 +434,7 @@ void engine_cancel(struct engine *e, uint64_t token, int32_t reason)
     while (t != NULL && t->token != token) {
         t = t->next;
     }
-    if (t != NULL && !t->cancel_posted) {
+    if (t != NULL && !t->cancel_posted && !(t->is_claimed && reason == CHRONOS_CANCEL_RECALL)) {
         t->cancel_posted = true;
         t->cancel_reason = reason;
         e->cancelled++;

@@ -29,9 +29,10 @@ struct transfer_settings {
 
 struct transfer {
     struct line_item item;            /* of the queue */
-    struct transfer *previous, *next; /* the engine's list; its lock protects these and the next three members */
+    struct transfer *previous, *next; /* the engine's list; its lock protects these and the next four members */
     uint64_t token;
     bool cancel_posted;
+    bool is_claimed; /* its first hop has begun, so a recall comes too late */
     int32_t cancel_reason;
 
     const struct transfer_settings *settings;

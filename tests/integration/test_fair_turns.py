@@ -59,7 +59,7 @@ class FairTurns(TestCase):
         node = self.start(f"plugins: {{load: [{{path: {HTTP}, isolation: process}}]}}\nserver: {{shutdown_timeout: 1m}}\n"
                           "executors: {max_concurrent: 2, http: {max_connections_per_host: 1}}\n")
         slow = self.slow_receiver()
-        self.hook("slow", slow.url + "/slow", on_node_loss="fail")
+        self.hook("slow", slow.url + "/slow")
         node.create(name="shell", schedule="@manually", command="true")
         first, second = node.trigger("slow"), node.trigger("slow")
         self.waits(second, "connection")
@@ -72,6 +72,48 @@ class FairTurns(TestCase):
         self.assertEqual(len(slow.received), 1)
         node.start()
         self.assertEqual([node.ended(run["id"])["status"] for run in (first, second)], ["success"] * 2)
+
+    def test_pause_disable_and_delete_stop_requests_that_wait(self):
+        node, slow = self.start("executors: {http: {max_connections_per_host: 1}}\n"), self.slow_receiver()
+        names = ("deleted", "disabled", "paused", "paused-disabled")
+        self.hook("parent", self.enterContext(Receiver()).url)
+        self.hook("first", slow.url + "/slow")
+        first = node.trigger("first")
+        wait_for(lambda: slow.received, "the only connection to be in use")
+        for name in names:  # a pause does not hold triggers
+            node.create(name=name, depends_on=["parent"], webhook={"url": f"{slow.url}/{name}", "timeout": "5m"})
+        self.succeeds("parent")
+        runs = {name: wait_for(lambda: node.executions(name), "its run")[0] for name in names}
+        for run in runs.values():
+            self.waits(run, "connection")
+        pause = node.post("/api/v1/pauses", {"jobs": ["paused", "paused-disabled"]})
+        self.assertEqual(pause.status, 201, pause)
+        self.waits(runs["paused"], "paused")
+        self.waits(runs["paused-disabled"], "paused")
+        for name in ("disabled", "paused-disabled"):
+            self.assertEqual(node.patch(f"/api/v1/jobs/{name}", {"enabled": False}).status, 200)
+        for name in ("deleted", "first"):
+            self.assertEqual(node.delete(f"/api/v1/jobs/{name}").status, 204)
+        for name, end in (("deleted", ["cancelled", "job_deleted"]), ("disabled", ["skipped", "disabled"]),
+                          ("paused-disabled", ["skipped", "disabled"])):
+            self.assertEqual([node.ended(runs[name]["id"])[key] for key in ("status", "reason")], end)
+        self.release.set()
+        self.assertEqual(node.ended(first["id"])["status"], "success")
+        self.assertEqual(len(slow.received), 1)
+        self.assertLess(node.delete(f"/api/v1/pauses/{pause.json['id']}").status, 300)
+        self.assertEqual(node.ended(runs["paused"]["id"])["status"], "success")
+        self.assertEqual([request[1] for request in slow.received], ["/slow", "/paused"])
+
+    def test_with_on_node_loss_fail_a_crash_loses_only_runs_with_a_place(self):
+        node, slow = self.start("executors: {max_concurrent: 2, http: {max_connections_per_host: 1}}\n"), self.slow_receiver()
+        self.hook("slow", slow.url + "/slow", on_node_loss="fail")
+        runs = [node.trigger("slow") for _ in range(4)]
+        self.waits(runs[1], "connection")
+        self.waits(runs[3], "capacity")
+        node.kill9()
+        self.release.set()
+        node.start()
+        self.assertEqual([node.ended(run["id"])["status"] for run in runs], ["lost", "lost", "success", "success"])
 
     def test_before_feature_level_3_a_waiting_request_counts_as_running(self):
         node = self.start("executors: {http: {max_connections_per_host: 1}}\n", environment={"CHRONOS_TEST_FEATURE_LEVEL": "2"})

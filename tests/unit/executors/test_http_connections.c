@@ -9,6 +9,8 @@
 #include <string.h>
 #include <time.h>
 
+#include <chronos/ext/defer.h>
+
 #include "http_world.h"
 
 /* ---- At most once ---- */
@@ -287,6 +289,23 @@ static void test_cancel_while_waiting(void **state)
     assert_int_equal(http_server_requests(w->server), 3);
 }
 
+static void test_a_recall_ends_only_requests_that_wait(void **state)
+{
+    struct world *w = *state;
+    uint64_t tokens[3];
+
+    occupy(w, w->server, 3, tokens);
+    wait_until(two_requests, w->server, "both connections are in use");
+    for (int i = 0; i < 3; i++) {
+        fake_cancel(w->host, tokens[i], CHRONOS_CANCEL_RECALL, 0);
+    }
+    assert_int_equal(fake_wait(w->host, tokens[2])->result.outcome, CHRONOS_OUTCOME_CANCELLED);
+    assert_false(fake_is_complete(w->host, tokens[0]) || fake_is_complete(w->host, tokens[1]));
+    fake_cancel(w->host, tokens[0], CHRONOS_CANCEL_USER, 0);
+    expect_text(fake_wait(w->host, tokens[0])->message, "on request");
+    assert_int_equal(http_server_requests(w->server), 2);
+}
+
 /* Many more requests than connections for a host that never responds, and more than its share for one that does. */
 static void test_slow_host_leaves_others_alone(void **state)
 {
@@ -323,6 +342,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_timeout_after_waiting, setup_two_connections, teardown),
         cmocka_unit_test_setup_teardown(test_nothing_is_sent_without_time_left, setup_few_connections, teardown),
         cmocka_unit_test_setup_teardown(test_cancel_while_waiting, setup_few_connections, teardown),
+        cmocka_unit_test_setup_teardown(test_a_recall_ends_only_requests_that_wait, setup_few_connections, teardown),
         cmocka_unit_test_setup_teardown(test_slow_host_leaves_others_alone, setup_few_connections, teardown),
         cmocka_unit_test_setup_teardown(test_slow_host_leaves_others_alone, setup_two_connections, teardown),
     };

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <chronos/ext/defer.h>
 #include <chronos/ext/draft/reattach.h>
 #include <chronos/plugin.h>
 
@@ -168,6 +169,14 @@ static int keep_detached(struct probe *probe, const struct chronos_run *run)
     return kept;
 }
 
+/* The run never begins. */
+static int keep_deferred(struct probe *probe, const struct chronos_run *run)
+{
+    const struct chronos_defer *host = probe->host->ops->get_extension(probe->host, CHRONOS_DEFER);
+    host->defer(probe->host, run->run_token);
+    return keep(probe, run, 0, CHRONOS_OUTCOME_CANCELLED, 0);
+}
+
 static int32_t probe_reattach(void *self, const struct chronos_run *run, uint32_t version,
                               const struct chronos_bytes *data, struct chronos_error *err)
 {
@@ -215,6 +224,8 @@ static int32_t probe_start(void *self, const struct chronos_run *run, struct chr
         complete(probe, run->run_token, CHRONOS_OUTCOME_FAILED, "it went wrong");
     else if (strcmp(act, "wait") == 0)
         kept = keep(probe, run, CHRONOS_OUTCOME_SUCCESS, CHRONOS_OUTCOME_CANCELLED, 0);
+    else if (strcmp(act, "defer") == 0)
+        kept = keep_deferred(probe, run);
     else if (strcmp(act, "detached") == 0)
         kept = keep_detached(probe, run);
     else if (strcmp(act, "stubborn") == 0)
@@ -310,7 +321,7 @@ static void probe_destroy(void *self)
 static const struct chronos_option options[] = {
     {"journal", CHRONOS_OPTION_STRING, 0, NULL, NULL, "File to write calls to."},
     {"act", CHRONOS_OPTION_ENUM, CHRONOS_OPTION_PER_JOB, "succeed",
-     "succeed|fail|wait|stubborn|succeed_late|progress|cancelled|refuse|refuse_for_ever|hang|break|detached",
+     "succeed|fail|wait|stubborn|succeed_late|progress|cancelled|refuse|refuse_for_ever|hang|break|detached|defer",
      "What a run does."},
     {"gate", CHRONOS_OPTION_STRING, CHRONOS_OPTION_PER_JOB, NULL, "0..500", "File that lets it go on."},
     {"output", CHRONOS_OPTION_SIZE, CHRONOS_OPTION_PER_JOB, "0", NULL, "Bytes of alphabet to write."},

@@ -230,6 +230,41 @@ static void test_a_run_that_outlives_everything_but_its_timeout(void **state)
     node_wait(node, node->runner->active == 0);
 }
 
+static struct id start_deferred(struct node *node, const char *on_lease_loss)
+{
+    char members[200];
+    (void)snprintf(members, sizeof members,
+                   "\"executor\":\"probe\",\"on_lease_loss\":\"%s\",\"config\":{\"act\":\"defer\"}", on_lease_loss);
+    node_wait(node, cluster_feature_level(node->cluster) >= 3);
+    struct id job = node_job(node, on_lease_loss, members), run = node_trigger(node, &job, NULL);
+    node_wait(node, run_open(node, &run).reason == REASON_CONNECTION);
+    return run;
+}
+
+static void test_runs_that_wait_in_their_executor_are_given_back(void **state)
+{
+    struct node *node = &((struct fixture *)*state)->node;
+    grant(node, LEASE_MS);
+    const struct id runs[] = {start_deferred(node, "cancel"), start_deferred(node, "continue")};
+    clock_shift_ms += LEASE_MS;
+    on_lease_end(&node->runner->handles->lease);
+    for (size_t i = 0; i < 2; i++) {
+        node_wait(node, run_in_phase(node, &runs[i], PHASE_READY));
+        assert_int_equal(run_open(node, &runs[i]).history_count, 0); /* not lost, so on_node_loss does not matter */
+    }
+}
+
+static void test_a_run_that_waits_in_its_executor_does_not_outlive_its_attempt(void **state)
+{
+    struct node *node = &((struct fixture *)*state)->node;
+    grant(node, LEASE_MS);
+    const struct id run = start_deferred(node, "continue");
+    const struct open_run before = run_open(node, &run);
+    close_attempt_of(node, &before);
+    node_wait(node, node->runner->active == 0 && reports_idle(node->runner));
+    assert_true(run_in_phase(node, &run, PHASE_READY));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -241,6 +276,8 @@ int main(void)
                                        TEST(test_a_session_that_is_over),
                                        TEST(test_a_run_that_outlives_it),
                                        TEST(test_a_run_that_outlives_its_session),
-                                       TEST(test_a_run_that_outlives_everything_but_its_timeout)};
+                                       TEST(test_a_run_that_outlives_everything_but_its_timeout),
+                                       TEST(test_runs_that_wait_in_their_executor_are_given_back),
+                                       TEST(test_a_run_that_waits_in_its_executor_does_not_outlive_its_attempt)};
     return cmocka_run_group_tests_name("lease", tests, NULL, NULL);
 }

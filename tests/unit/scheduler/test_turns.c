@@ -229,6 +229,31 @@ static void test_a_run_that_waits_for_a_connection_takes_no_place(void **state)
     assert_int_equal(under_way(sim, job), 2);
 }
 
+static void report(struct sim *sim, const struct sim_run *run, enum report_kind kind, enum reason reason)
+{
+    struct buffer command = command_buffer();
+    report_encode(
+        &(struct run_report){
+            .execution = run->execution, .attempt = 1, .session = run->session, .kind = kind, .reason = reason},
+        1, &command);
+    assert_int_equal(sim_user(sim, &command).status, STATUS_OK);
+    sim_run_for(sim, SECOND);
+}
+
+static void test_a_recalled_run_that_has_begun_goes_on(void **state)
+{
+    struct sim *sim = *state;
+    sim->nodes_silent = true;
+    sim_node_up(sim, "n1", 1, NULL);
+    const struct sim_run *run = sim_nth(sim, with_runs(sim, "a", 1), -1, 0);
+    const struct run *known = scheduler_find_run(sim->scheduler, &run->execution);
+    report(sim, run, REPORT_WAITS, REASON_PAUSED);
+    report(sim, run, REPORT_WAITS, REASON_CONNECTION); /* sent again */
+    assert_int_equal(known->reason, REASON_PAUSED);
+    report(sim, run, REPORT_STARTED, REASON_NONE);
+    assert_true(known->phase == PHASE_RUNNING && known->reason == REASON_NONE && known->cancel == REASON_NONE);
+}
+
 static void test_further_runs_that_wait_for_a_connection_take_places(void **state)
 {
     struct sim *sim = *state;
@@ -419,6 +444,7 @@ int main(void)
         TEST(test_a_team_leaves_one_of_two),
         TEST(test_notifiers_and_backups_need_no_place),
         TEST(test_a_run_that_waits_for_a_connection_takes_no_place),
+        TEST(test_a_recalled_run_that_has_begun_goes_on),
         TEST(test_further_runs_that_wait_for_a_connection_take_places),
         TEST(test_max_running),
         TEST(test_max_running_of_a_crowd),

@@ -1,8 +1,8 @@
 /* An extension of the host, since ABI 1.1: for executors whose runs may wait for a connection before they do anything.
  *
  * A deferred run is pending. It takes no place of the node's executors.max_concurrent, and the job's timeout does not
- * run, so the plugin must limit the wait itself. cancel() and complete() work as for any run. If the node stops, it
- * cancels the run, and another node starts it. */
+ * run, so the plugin must limit the wait itself. cancel() and complete() work as for any run, and cancel() has one
+ * more reason, CHRONOS_CANCEL_RECALL. */
 #ifndef CHRONOS_EXT_DEFER_H
 #define CHRONOS_EXT_DEFER_H
 
@@ -13,6 +13,11 @@ extern "C" {
 #endif
 
 struct chronos_host;
+
+/* A reason of cancel(), only for runs that were deferred. The host wants the run back: the node stops or has lost its
+ * lease, or the job is paused, disabled or deleted. If you have called begin(), ignore it, and the run goes on.
+ * Otherwise do not begin the run, and complete it as CANCELLED. */
+enum chronos_defer_cancel_reason { CHRONOS_CANCEL_RECALL = 7 };
 
 #define CHRONOS_DEFER "chronos.host.defer/1"
 struct chronos_defer {
