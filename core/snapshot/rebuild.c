@@ -123,7 +123,10 @@ static enum status rebuild(const struct rebuild_config *config, struct log *log,
 {
     struct log_hard_state hard = *log_hard(log);
     char lost[DATA_DIR_PATH_SIZE];
-    enum status status = state_store_path(config->data_dir->path, hard.live++, lost, sizeof lost, err);
+    enum status status = state_store_path(config->data_dir->path, hard.live, lost, sizeof lost, err);
+    /* A first start that was interrupted has no state to keep. Under another number, a half of the new one would look
+     * like that of a lost log (look_for_orphan). */
+    hard.live += status != STATUS_OK || log_last(log)->index > 0 || access(lost, F_OK) == 0;
     LOG_INFO("rebuilding the state", LOG_STRING("reason", reason));
     if (config->told != NULL)
         config->told(config->told_arg, 0, 0);

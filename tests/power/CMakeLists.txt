@@ -63,3 +63,5 @@ foreach(lost lmdb:/log/ sqlite:/log/ lmdb:/node)
   add_test(NAME power.finds.${backend}.${name} COMMAND chronos-power ${backend} 1-200 -f -l ${part})
   set_tests_properties(power.finds.${backend}.${name} PROPERTIES TIMEOUT 600)
 endforeach()
+# A second power cut during the first start, while the node makes its state anew.
+add_test(NAME power.first_start COMMAND chronos-power sqlite 827711818986)
