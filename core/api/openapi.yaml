@@ -1212,7 +1212,7 @@ types:
     account?: map of any - what the identity provider said
     state: valid|expired
     expires_at: time
-    last_used_at: time - up to 5 minutes before the true one
+    last_used_at: time or null - up to 5 minutes before the true one
     version: integer
     created_at: time
     updated_at: time

@@ -316,6 +316,7 @@ static void write_ticket(struct operation *operation)
     struct session session = {.kind = SESSION_CODE,
                               .account = call->identity.account,
                               .created_ms = now_ms,
+                              .used_ms = now_ms,
                               .end_ms = now_ms + SESSION_CODE_MS};
     struct buffer document, command;
     struct error err;
