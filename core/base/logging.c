@@ -29,10 +29,11 @@ static struct {
     atomic_uint_fast64_t dropped;
     void (*writer)(enum log_level level, const struct log_field *fields); /* NULL: none */
     pthread_mutex_t writing; /* held from the check whether the descriptor is ready until the write */
-    /* Under `writing`: the newest lines. `tail_end` counts all bytes; the next one goes to its remainder. */
-    char tail[LOG_TAIL_MAX];
+    /* Under `writing`: `tail_end` counts all bytes for `tail`; the next one goes to its remainder. */
     uint64_t tail_end;
 } logger = {.lowest = LOG_LEVEL_INFO, .fd = STDERR_FILENO, .writing = PTHREAD_MUTEX_INITIALIZER};
+/* The newest lines. In `logger`, which has an initial value, they would take space in the program's file. */
+static char tail[LOG_TAIL_MAX];
 
 static const struct {
     const char *name, *padded, *priority; /* `priority` in the form that the journal reads (sd-daemon(3)) */
@@ -279,7 +280,7 @@ static void keep_line(const struct line *line)
     for (size_t at = skipped, size; at < line->size; at += size) {
         size_t place = (size_t)(logger.tail_end % LOG_TAIL_MAX);
         size = line->size - at < LOG_TAIL_MAX - place ? line->size - at : LOG_TAIL_MAX - place;
-        memcpy(logger.tail + place, line->text + at, size);
+        memcpy(tail + place, line->text + at, size);
         logger.tail_end += size;
     }
 }
@@ -291,8 +292,8 @@ void log_tail(struct buffer *out)
     size_t place = (size_t)(logger.tail_end % LOG_TAIL_MAX);
     bool is_full = logger.tail_end > LOG_TAIL_MAX;
     if (is_full)
-        buffer_append(out, logger.tail + place, LOG_TAIL_MAX - place);
-    buffer_append(out, logger.tail, is_full ? place : (size_t)logger.tail_end);
+        buffer_append(out, tail + place, LOG_TAIL_MAX - place);
+    buffer_append(out, tail, is_full ? place : (size_t)logger.tail_end);
     (void)pthread_mutex_unlock(&logger.writing);
     if (!is_full || out->failed != STATUS_OK)
         return;

@@ -21,6 +21,7 @@ enum {
     FILL_STEP_MAX = 1 << 20,
     NAME_DIGITS = 16,
 };
+static char zeros[ZEROS]; /* never written; with `const` it would take space in the program's file */
 
 static const char prefix[] = "segment-", spare_name[] = "spare";
 
@@ -207,7 +208,6 @@ enum status segment_sync(const struct segment *segment, struct error *err)
 
 enum status segment_append(struct segment *segment, struct bytes data, bool is_synced, struct error *err)
 {
-    static const char zeros[ZEROS];
     struct iovec parts[1 + (FILL_MAX + PAGE) / ZEROS + 1];
     uint64_t end = segment->end + data.size, left = zeros_after(segment, end), filled = end + left;
     int count = 0;
@@ -232,7 +232,6 @@ enum status segment_append(struct segment *segment, struct bytes data, bool is_s
 
 enum status segment_fill(struct segment *segment, uint64_t size, struct error *err)
 {
-    static const char zeros[ZEROS];
     struct iovec parts[FILL_STEP_MAX / ZEROS];
     const int count = (int)(size / ZEROS);
     assert(size % ZEROS == 0 && size <= FILL_STEP_MAX);
