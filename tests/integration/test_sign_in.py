@@ -5,6 +5,7 @@ import contextlib
 import hashlib
 import http.client
 import http.server
+import itertools
 import json
 import os
 import pty
@@ -28,6 +29,20 @@ SESSION, OIDC = "/api/v1/session", "/api/v1/session/oidc"
 
 def bearer(token):
     return {"Authorization": f"Bearer {token}"}
+
+
+CLIENTS = itertools.cycle(range(1, 255))
+
+
+def new_client(node):
+    """A connection from an address of its own: a node makes an address wait after ten wrong tokens."""
+    return contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.port, timeout=DEADLINE_S, source_address=(f"127.0.1.{next(CLIENTS)}", 0)))
+
+
+def status_of(node, headers):
+    with new_client(node) as connection:
+        connection.request("GET", SESSION, headers=headers)
+        return connection.getresponse().status
 
 
 def user_line(name, password, role):
@@ -167,7 +182,7 @@ class Cluster(TestCase):
 
     def refused_everywhere(self, headers):
         for node in self.nodes:
-            wait_for(lambda: node.get(SESSION, headers=headers).status == 401, "the end of the session on each node")
+            wait_for(lambda: status_of(node, headers) == 401, "the end of the session on each node")
 
     def sessions(self):
         return self.nodes[0].get("/api/v1/sessions?consistent=true").json["sessions"]
@@ -194,7 +209,7 @@ class Cluster(TestCase):
                 change(everybody)
             self.refused_everywhere(ana)
             reload(everybody)
-            self.assertEqual([n.get(SESSION, headers=who).status for who in (ana, bob) for n in self.nodes], [401] * 3 + [200] * 3)
+            self.assertEqual([status_of(n, who) for who in (ana, bob) for n in self.nodes], [401] * 3 + [200] * 3)
             self.assertNotIn("ana", [s["name"] for s in self.sessions()])
             self.assertRegex(follower.log(), r"session ended: .*\bana\b")
 
@@ -236,7 +251,7 @@ class Cluster(TestCase):
             else:
                 token = leader.post("/api/v1/tokens", {"name": f"t{number}", "role": "editor"}).json["token"]
                 revoke = f"/api/v1/tokens/t{number}"
-            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", follower.port, timeout=DEADLINE_S)) as connection:
+            with new_client(follower) as connection:
                 connection.request("GET", SESSION, headers=bearer(token))
                 self.assertIn(b'"editor"', connection.getresponse().read())
                 follower.process.send_signal(signal.SIGSTOP)
@@ -246,7 +261,7 @@ class Cluster(TestCase):
                 finally:
                     follower.process.send_signal(signal.SIGCONT)
                 answer = connection.getresponse()
-                self.assertIn(answer.status, (401, 429), (path, answer.read()))  # 429: too many wrong tokens
+                self.assertEqual(answer.status, 401, (path, answer.read()))
         self.assertEqual(leader.get("/api/v1/jobs/late").status, 404)
         self.assertEqual(leader.get("/api/v1/pauses").json["pauses"], [])
 
