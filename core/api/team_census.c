@@ -6,6 +6,7 @@
 #include "api/api_internal.h"
 #include "api/jobs.h"
 #include "base/logging.h"
+#include "state/selection.h"
 
 enum { SLICE_NS = 2000000, RETRY_MS = 1000 };
 
@@ -64,8 +65,13 @@ static enum status count_job(struct team_census *census, struct state_view *view
 {
     struct job_row row;
     struct error ignored; /* lists report a damaged row */
-    const bool is_job = state_get_job(view, job, &row, &ignored) == STATUS_OK && !job_is_hidden(row.document);
-    return set_member(census, job, is_job ? teams_of_job(&census->api->teams, view, row.serial) : NULL);
+    struct job_label label;
+    if (state_get_job(view, job, &row, &ignored) != STATUS_OK || job_is_hidden(row.document))
+        return set_member(census, job, NULL);
+    job_label_of_document(row.document, &label);
+    const struct team *team = teams_find(&census->api->teams, label.name, label.tags);
+    job_label_deinit(&label);
+    return set_member(census, job, team);
 }
 
 /* --- counting all jobs --- */
