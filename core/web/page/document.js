@@ -84,6 +84,8 @@ export const readParents = (lines) =>
 
 /** Labels as lines such as "team=backend", and back. */
 export const labelLines = (tags) => Object.entries(tags || {}).map((tag) => tag.join("="));
+/** @param {{tags?: object, name_prefix?: string}} scope of a token or a team */
+export const scopeText = ({tags, name_prefix: prefix}) => [...labelLines(tags), prefix && `${prefix}...`].filter(Boolean).join(", ");
 export function readLabels(lines) {
   const all = lines.map((line) => line.trim()).filter(Boolean).map((line) => /^([^=]+)=(.*)$/.exec(line) || [line]);
   const wrong = all.find(([, name]) => name === undefined);

@@ -2,7 +2,7 @@
 import {Fragment, h} from "../h.js";
 import {may, useApi} from "../api.js";
 import {count} from "../words.js";
-import {labelLines, readLabels} from "../document.js";
+import {labelLines, readLabels, scopeText} from "../document.js";
 import {changed, DocumentForm, Field, Lines} from "../parts/form.js";
 import {List, LISTED} from "../parts/lists.js";
 
@@ -19,9 +19,6 @@ const TEXTS = [
 ];
 
 /** @param {any} team */
-const jobs = ({tags, name_prefix: prefix}) => [...labelLines(tags), prefix && `${prefix}...`].filter(Boolean).join(", ");
-
-/** @param {any} team */
 const limits = ({max_jobs: most, max_running: running, max_pauses: pauses, min_interval: interval}) =>
   [most && count(most, "job"), running && `${count(running, "run")} at once`, pauses && count(pauses, "pause"), interval && `${interval} apart`].filter(Boolean).join(", ");
 
@@ -36,7 +33,7 @@ export const Teams = ({now}) =>
     columns: ["Team", "Jobs", "Limits", "User", "Nodes", "Changed"],
     toRow: (team) => ({
       key: team.name,
-      cells: [h("a", {href: `#/settings/teams/${encodeURIComponent(team.name)}`}, team.name), jobs(team), limits(team) || "none", team.user || "that of all jobs", labelLines(team.node_tags).join(", ") || "all", changed(team, now)],
+      cells: [h("a", {href: `#/settings/teams/${encodeURIComponent(team.name)}`}, team.name), scopeText(team), limits(team) || "none", team.user || "that of all jobs", labelLines(team.node_tags).join(", ") || "all", changed(team, now)],
     }),
   });
 

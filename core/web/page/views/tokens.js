@@ -2,7 +2,7 @@
 import {Fragment, h, useRef, useState} from "../h.js";
 import {call, may, server, useApi} from "../api.js";
 import {distance, when} from "../words.js";
-import {labelLines, readLabels} from "../document.js";
+import {readLabels, scopeText} from "../document.js";
 import {Choice, errorAt, Field, Lines} from "../parts/form.js";
 import {Back, List, LISTED} from "../parts/lists.js";
 import {act, Action, Button, Confirm, copy, explain, say} from "../parts/parts.js";
@@ -19,8 +19,6 @@ const ENDS = [
   ["365d", "a year"],
   ["", "never"],
 ];
-
-const jobs = ({tags, name_prefix: prefix}) => [...labelLines(tags), prefix && `${prefix}...`].filter(Boolean).join(", ");
 
 function end(token, now) {
   if (token.state === "withdrawn") return `withdrawn ${distance(Date.parse(token.withdrawn_at), now)}`;
@@ -55,7 +53,7 @@ export function Tokens({now}) {
         cells: [
           h(Fragment, null, token.name, h("span", {className: "quiet"}, `made ${when(Date.parse(token.created_at), now)}${token.created_by ? ` by ${token.created_by}` : ""}`)),
           token.role,
-          jobs(token) || "all",
+          scopeText(token) || "all",
           token.last_used_at ? distance(Date.parse(token.last_used_at), now) : "never",
           end(token, now),
           token.state === "valid" && h(Action, {needs: "administrator", onClick: () => setLeaving(token.name), "aria-label": `Withdraw ${token.name}`}, "Withdraw"),
