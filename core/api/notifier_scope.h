@@ -1,4 +1,4 @@
-/* Whose a notifier is. It hears of the jobs with its tags, and of those that name it in `notify`. Any thread. */
+/* The owner of a notifier. It reports on the jobs with its tags, and on those that name it in `notify`. Any thread. */
 #ifndef CHRONOS_API_NOTIFIER_SCOPE_H
 #define CHRONOS_API_NOTIFIER_SCOPE_H
 
@@ -13,8 +13,8 @@ must_use enum status notifier_get(struct state_view *view, const char *name, str
                                   struct error *err);
 /* Whether it has that member, or the tags of a team. Then only jobs with its tags may begin to name it. */
 bool notifier_is_of_team(struct state_view *view, const cJSON *document);
-/* Whether a caller with this scope manages it, and all jobs that it hears of have its tags. Then its messages are his.
- * False for another job. */
+/* Whether a caller with this scope manages it, and all jobs that it reports on have its tags. Then the caller may read
+ * its messages. False for another job. */
 bool scope_has_notifier(struct state_view *view, uint64_t serial, const struct scope *scope);
 
 #endif

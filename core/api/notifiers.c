@@ -84,7 +84,7 @@ static bool ask_executor(struct resource_edit *edit, int64_t version, struct job
     return status == STATUS_OK;
 }
 
-/* An editor for some jobs chooses where the messages go, so from then on the notifier hears of no other jobs. */
+/* An editor for some jobs chooses where the messages go, so from then on it reports on no other jobs. */
 static void write_notifier(struct resource_edit *edit, const struct resource *present, const cJSON *stored,
                            const struct notifier_document *document)
 {
