@@ -176,7 +176,8 @@ static enum status look_for_synced(const struct loading *loading, const struct l
 }
 
 /* The file begins with the hard state of another node. A record whose number is below that of its file is left over in
- * a reused file: a restore changes the node after the first one. */
+ * a reused file. It may name another node: an upgrade from 0.1 changes the node after the first file. segment_retire
+ * never reuses that file, but a spare file that exists already may be one. */
 static bool is_of_another_log(const struct log_store *log, struct bytes data)
 {
     struct record record;

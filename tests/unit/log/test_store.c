@@ -568,8 +568,9 @@ static void test_two_logs_in_a_folder(void **state)
     assert_memory_equal(&last, log_store_last(f->log), sizeof last);
 }
 
-/* The power fails after the spare got its new name, and before its first write. */
-static void test_a_reused_file_of_the_node_before_a_restore(void **state)
+/* The spare is the first file of a log that was upgraded from 0.1, and so names another node. The power fails after the
+ * spare got its new name, and before its first write. */
+static void test_a_reused_file_of_the_node_before_an_upgrade(void **state)
 {
     struct log_fixture *f = *state;
     append(f, 10, 1);
@@ -748,7 +749,7 @@ int main(void)
         TEST(test_entries_are_replaced_again),
         TEST(test_a_cut_that_is_interrupted),
         TEST(test_two_logs_in_a_folder),
-        TEST(test_a_reused_file_of_the_node_before_a_restore),
+        TEST(test_a_reused_file_of_the_node_before_an_upgrade),
         TEST(test_random_changes),
         TEST(test_configurations),
         TEST(test_committed),
