@@ -91,7 +91,7 @@ enum {
     ICALENDAR_EVENTS_MAX = 20000,       /* in one file that chronosctl reads */
     ICALENDAR_OCCURRENCES_MAX = 100000, /* of all its events, with duplicates */
     ICALENDAR_YEARS = 10,               /* after this one, for which its rules are expanded */
-    ICALENDAR_SECONDS_MAX = 2,          /* of processor time for its rules */
+    ICALENDAR_SECONDS_MAX = 2,          /* of processor time to read the whole file */
     JOB_CALENDARS_MAX = 8,              /* that one job names in `exclude`, and in `only` */
 
     /* Rules of jobs. */
