@@ -5,32 +5,36 @@
 
 #define SPACE(text, name)                                                                                              \
     {                                                                                                                  \
-        text, ' ', name, "write a plain space"                                                                         \
+        text, ' ', name, "write a plain space", false                                                                  \
+    }
+#define NO_BREAK(text, name)                                                                                           \
+    {                                                                                                                  \
+        text, ' ', name, "write a plain space", true                                                                   \
     }
 #define INVISIBLE(text, name)                                                                                          \
     {                                                                                                                  \
-        text, '\0', name, "remove it"                                                                                  \
+        text, '\0', name, "remove it", false                                                                           \
     }
 #define DASH(text, name)                                                                                               \
     {                                                                                                                  \
-        text, '-', name, "write -"                                                                                     \
+        text, '-', name, "write -", false                                                                              \
     }
 #define SINGLE(text, code)                                                                                             \
     {                                                                                                                  \
-        text, '\'', "a curly quote (U+" code ")", "write '"                                                            \
+        text, '\'', "a curly quote (U+" code ")", "write '", false                                                     \
     }
 #define DOUBLE(text, code)                                                                                             \
     {                                                                                                                  \
-        text, '"', "a curly quote (U+" code ")", "write \""                                                            \
+        text, '"', "a curly quote (U+" code ")", "write \"", false                                                     \
     }
 
 static const struct lookalike lookalikes[] = {
-    SPACE("\u00a0", "a no-break space (U+00A0)"),
+    NO_BREAK("\u00a0", "a no-break space (U+00A0)"),
     SPACE("\u2002", "an en space (U+2002)"),
     SPACE("\u2003", "an em space (U+2003)"),
-    SPACE("\u2007", "a figure space (U+2007)"),
+    NO_BREAK("\u2007", "a figure space (U+2007)"),
     SPACE("\u2009", "a thin space (U+2009)"),
-    SPACE("\u202f", "a narrow no-break space (U+202F)"),
+    NO_BREAK("\u202f", "a narrow no-break space (U+202F)"),
     SPACE("\u3000", "an ideographic space (U+3000)"),
     INVISIBLE("\u00ad", "a soft hyphen (U+00AD)"),
     INVISIBLE("\u200b", "a zero-width space (U+200B)"),

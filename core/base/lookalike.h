@@ -3,6 +3,7 @@
 #ifndef CHRONOS_BASE_LOOKALIKE_H
 #define CHRONOS_BASE_LOOKALIKE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct lookalike {
@@ -10,6 +11,7 @@ struct lookalike {
     char ascii;         /* the character that it replaces; '\0': it is invisible */
     const char *name;   /* "an en dash (U+2013)" */
     const char *advice; /* "write -" */
+    bool is_no_break_space;
 };
 
 /* The one with which the text begins, and the first one in the text; NULL: none. */

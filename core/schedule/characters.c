@@ -38,14 +38,6 @@ enum status characters_check(const char *text, size_t size, struct error *err)
                      length == 1 ? "a control character" : "not ASCII", code);
 }
 
-/* The size of the no-break space at `text`: U+00A0, U+2007 or U+202F; 0: there is none. */
-static size_t no_break_space_size(const char *text)
-{
-    if (strncmp(text, "\xC2\xA0", 2) == 0)
-        return 2;
-    return strncmp(text, "\xE2\x80\x87", 3) == 0 || strncmp(text, "\xE2\x80\xAF", 3) == 0 ? 3 : 0;
-}
-
 /* Writes +0100 or +01 as +01:00, and returns the bytes that it has read; 0: `text` is something else. */
 static size_t complete_offset(const char *text, char out[sizeof "+01:00"])
 {
@@ -58,11 +50,13 @@ static size_t complete_offset(const char *text, char out[sizeof "+01:00"])
 
 bool schedule_text_canonical(const char *text, char out[JOB_SCHEDULE_TEXT_MAX + 1])
 {
+    const char *end = text + strlen(text);
     size_t size = 0;
     bool is_in_time = false; /* only a time has a colon, and its offset comes after that */
     while (*text != '\0') {
         char part[sizeof "+01:00"] = " ";
-        size_t taken = no_break_space_size(text);
+        const struct lookalike *known = lookalike_at(text, (size_t)(end - text));
+        size_t taken = known != NULL && known->is_no_break_space ? strlen(known->text) : 0;
         if (taken == 0 && is_in_time)
             taken = complete_offset(text, part);
         if (taken == 0)
