@@ -6,7 +6,7 @@ dpkg --add-architecture arm64
 sed -n 's/ bookworm / trixie /p' /etc/apt/sources.list >/etc/apt/sources.list.d/trixie.list
 printf 'Package: *\nPin: release n=trixie\nPin-Priority: 1\n' >/etc/apt/preferences.d/trixie
 apt-get update -q
-libraries=$(awk '$1 == "compile" && $2 ~ /^(lib|zlib)[^|]*$/ {print $2 ":arm64"}' packaging/dependencies.txt)
+libraries=$(sh packaging/tests/platforms/libraries.sh | sed 's/$/:arm64/')
 # The first list is for the programs of amd64.
 dpkg -s qemu-user >/dev/null 2>&1 || sh packaging/install-dependencies.sh build
 # shellcheck disable=SC2086 # a list

@@ -6,7 +6,7 @@ sh packaging/install-dependencies.sh build
 # Copies the headers of the libraries, but not those of glibc, into one folder.
 copy_headers() {
     mkdir -p /headers
-    for package in $(awk '$1 == "compile" && $2 ~ /^(lib|zlib)[^|]*$/ && $2 != "libc6-dev" {print $2}' packaging/dependencies.txt) "$@"; do
+    for package in $(sh packaging/tests/platforms/libraries.sh | grep -vx libc6-dev) "$@"; do
         dpkg -L "$package" | grep '^/usr/include/.*\.h$' | while read -r header; do
             name=${header#/usr/include/}
             install -D -p "$header" "/headers/${name#*-linux-gnu/}"
