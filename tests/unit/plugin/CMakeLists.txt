@@ -9,8 +9,6 @@ function(plugin_unit_test name)
 endfunction()
 
 plugin_unit_test(load)
-plugin_unit_test(schema)
-plugin_unit_test(secret_text)
 plugin_unit_test(instance)
 plugin_unit_test(store)
 plugin_unit_test(extensions)

@@ -1,13 +1,18 @@
 /* Schemas: what a plugin may declare, what a user may write, and the values that the plugin gets. */
-#include "fixture.h"
-
 #include <fcntl.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include <cmocka.h>
+
 #include "base/limits.h"
+#include "options/schema.h"
 
 enum { JOB = CHRONOS_OPTION_PER_JOB };
 
@@ -33,6 +38,15 @@ static const struct chronos_option all_types[] = {
     {"pool.size", CHRONOS_OPTION_INT, CHRONOS_OPTION_REQUIRED, NULL, "1..", NULL},
 };
 enum { ALL_TYPES = sizeof all_types / sizeof *all_types };
+
+static cJSON *json_of(const char *text)
+{
+    cJSON *value = NULL;
+    struct error err;
+    if (json_parse(text, strlen(text), &value, &err) != STATUS_OK)
+        fail_msg("%s: %s", text, err.message);
+    return value;
+}
 
 static struct plugin_schema *schema_of(const struct chronos_option *options, uint32_t count)
 {
@@ -568,7 +582,9 @@ static void test_system_resolver(void **state)
     assert_non_null(strstr(err.message, "CHRONOS_TEST_NOT_SET is not set on this node"));
     assert_int_equal(resolve("vault", "x", &out, &err), STATUS_INVALID);
 
-    char *folder = folder_new(), *path = folder_path(folder, "secret");
+    char folder[] = "/tmp/chronos-options-XXXXXX", path[sizeof folder + sizeof "/secret"];
+    assert_non_null(mkdtemp(folder));
+    snprintf(path, sizeof path, "%s/secret", folder);
     write_file(path, "one\ntwo\n\n", 9);
     buffer_clear(&out);
     assert_int_equal(resolve("file", path, &out, &err), STATUS_OK);
@@ -588,8 +604,7 @@ static void test_system_resolver(void **state)
     assert_int_equal(resolve("file", path, &out, &err), STATUS_NOT_FOUND);
     assert_non_null(strstr(err.message, path));
     free(big);
-    free(path);
-    folder_free(folder);
+    assert_int_equal(rmdir(folder), 0);
     buffer_deinit(&out);
 }
 
