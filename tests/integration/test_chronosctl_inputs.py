@@ -42,6 +42,13 @@ class Inputs(CtlCase):
         self.assertEqual([by_flag, answer["end_at"]], ["2090-01-06T15:00:00.000Z"] * 2)
         self.assertIn("does not run on it", json.dumps(answer["warnings"]))
 
+    def test_a_refused_option_is_named_by_its_flag(self):
+        create = ("job", "create", "--name", "a", "--schedule", "@daily", "--command", "true")
+        for flag, value in (("--user", "no-such-user"), ("--cwd", "relative")):
+            self.assertRegex(self.ctl(*create, flag, value, code=REFUSED)[1], f'^chronosctl: {flag}: [^:]*"{value}"')
+        self.out(*create)
+        self.assertIn("chronosctl: --user: ", self.ctl("job", "update", "a", "--user", "no-such-user", code=REFUSED)[1])
+
     def test_causes_are_named(self):
         job = "name: a\nschedule: '@daily'\n"
         for text, code, words in ((job + 'command: echo "see #ops"\n', 0, 'a.yaml:3:19: warning: " #" begins a comment'),

@@ -210,15 +210,34 @@ static void append_sentence(struct buffer *out, const char *sentence)
     }
 }
 
+/* An executor reports at "/config", and begins its message with the option: "user: ...". If a given flag sets that
+ * option, appends "--user" and returns the length of the option's name; otherwise 0. */
+static size_t append_option_flag(struct buffer *out, const struct arguments *arguments, const char *message)
+{
+    const size_t size = strspn(message, "abcdefghijklmnopqrstuvwxyz_");
+    char field[JOB_FLAG_FIELD_SIZE];
+    const char *rest = NULL;
+    if (arguments == NULL || size == 0 || strncmp(message + size, ": ", 2) != 0 ||
+        snprintf(field, sizeof field, "/config/%.*s", (int)size, message) >= (int)sizeof field)
+        return 0;
+    const char *flag = find_flag(arguments, field, &rest);
+    if (flag == NULL || *rest != '\0')
+        return 0;
+    buffer_appendf(out, "--%s", flag);
+    return size;
+}
+
 /* Appends "<field>: <message>". */
 static void append_field(struct buffer *out, const struct arguments *arguments, const cJSON *error)
 {
-    const char *field = member_text(error, "field");
-    if (field != NULL) {
+    const char *field = member_text(error, "field"), *message = member_text(error, "message");
+    const size_t replaced =
+        field != NULL && strcmp(field, "/config") == 0 ? append_option_flag(out, arguments, message) : 0;
+    if (field != NULL && replaced == 0) {
         append_name(out, arguments, field);
         buffer_append_string(out, ": ");
     }
-    append_sentence(out, member_text(error, "message"));
+    append_sentence(out, message + replaced);
 }
 
 /* Appends one sentence: for a single wrong field, for the code, or the server's own. */
