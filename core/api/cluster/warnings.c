@@ -43,10 +43,11 @@ static void warn_of_disk(const struct cluster_member *member, struct json_writer
     if (member->has_diverged && !member->is_reachable)
         warn(w,
              "node %s has stopped with changes that this cluster has lost; do not delete its data, and see "
-             "\"A disk went back\" in the manual",
+             "\"A disk was rolled back\" in the manual",
              member->name);
     if (member->went_back)
-        warn(w, "the log of node %s went back; the node does not vote until the leader has repaired it", member->name);
+        warn(w, "the log of node %s was rolled back; the node does not vote until the leader has repaired it",
+             member->name);
 }
 
 static void warn_of_certificate(const char *what, int64_t expires_s, int64_t now_ms, struct json_writer *w)

@@ -177,7 +177,7 @@ static void write_success(struct openapi *o, const struct tree *answer, const ch
                        description[0] != '\0'            ? description
                        : strcmp(answer->key, "201") == 0 ? "created"
                        : strcmp(answer->key, "202") == 0 ? "accepted"
-                       : strcmp(answer->key, "303") == 0 ? "goes on elsewhere"
+                       : strcmp(answer->key, "303") == 0 ? "redirect"
                                                          : "done");
     if (strcmp(answer->key, "204") != 0)
         write_headers(o, sends);

@@ -737,7 +737,7 @@ routes:
     sends: X-Chronos-Next-Cursor
   GET /api/v1/events:
     id: listenToEvents
-    summary: What changes, as server-sent events; each has a JobEvent, RunEvent, ClusterEvent, ResetEvent or MergedEvent
+    summary: Changes, as server-sent events; each has a JobEvent, RunEvent, ClusterEvent, ResetEvent or MergedEvent
     takes: Last-Event-ID
     query:
       topic: text - job, run or cluster; several with commas; default all

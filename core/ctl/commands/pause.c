@@ -163,8 +163,9 @@ const struct command command_pause_set = {
     .operands_max = ARGUMENTS_MAX,
     .flags = pause_flags,
     .run = run_pause_set,
-    .summary = "Pause jobs, or all jobs with --until, --for or --all alone",
-    .details = "Due times in a pause are skipped; job backfill can run them. Active runs continue.\n"
+    .summary = "Pause some or all jobs",
+    .details = "Select jobs by name or with --tag. Without them, --all, --until or --for pauses all jobs.\n"
+               "Due times in a pause are skipped; job backfill can run them. Active runs continue.\n"
                "\n"
                "Examples:\n"
                "  chronosctl pause set --until 18:00 --reason \"storage move\"\n"

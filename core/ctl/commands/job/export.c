@@ -293,11 +293,10 @@ static bool report_secrets(struct invocation *invocation, cJSON *document, int c
     if (secrets.masked_count > MASKED_SHOWN)
         complain(NULL, "... and %d more %ss", secrets.masked_count - MASKED_SHOWN, noun);
     if (secrets.masked_count > 0)
-        complain(
-            NULL,
-            "secrets of %d %s%s are not in the export: the server shows them as \"********\", and job import refuses "
-            "that where no such %s exists; write their values, ${env:NAME} or ${file:/path} into the file",
-            secrets.masked_count, noun, secrets.masked_count == 1 ? "" : "s", noun);
+        complain(NULL,
+                 "secrets of %d %s%s are not in the export: the server masks them as \"********\". Before you import a "
+                 "masked %s as a new one, replace each mask with the value, ${env:NAME} or ${file:/path}",
+                 secrets.masked_count, noun, secrets.masked_count == 1 ? "" : "s", noun);
     if (is_json && secrets.reference_count > 0) /* YAML has the references in its comment */
         complain(
             NULL,
