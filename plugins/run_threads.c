@@ -72,7 +72,7 @@ void run_woken(struct run_thread *run)
 {
     eventfd_t ignored;
 
-    (void)eventfd_read(run->wake_fd, &ignored); /* EAGAIN: nobody woke it */
+    (void)eventfd_read(run->wake_fd, &ignored); /* EAGAIN: no wake-up is pending */
 }
 
 static enum run_wish wish_until(struct run_thread *run, int64_t *force_at_ns)

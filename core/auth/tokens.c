@@ -135,7 +135,7 @@ enum status tokens_parse(const char *label, struct bytes text, struct tokens **r
 
 /* --- the file --- */
 
-/* Whoever can write the file can give himself access. Reading it is harmless: nobody can guess a token from its
+/* Write access to the file allows adding tokens. Reading it is harmless: nobody can guess a token from its
  * digest. */
 static enum status check_file(const char *path, struct error *err)
 {

@@ -128,7 +128,7 @@ static bool read_output(struct watching *watching, int wait_ms)
     return false;
 }
 
-/* Programs that the command left in the background may go on, hold the output open, and write all the time. */
+/* Programs that the command left in the background may keep running, hold the output open, and write all the time. */
 static int wait_for_end(struct watching *watching)
 {
     int state = 0;

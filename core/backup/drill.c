@@ -56,7 +56,7 @@ enum status backup_drill(const struct backup_config *config, const struct backup
     struct error not_removed;
     enum status status = path_join(folder, sizeof folder, config->data_dir, "drill", err);
     if (status == STATUS_OK)
-        status = directory_remove_tree(folder, err); /* what a crash has left */
+        status = directory_remove_tree(folder, err); /* leftovers of a crash */
     if (status == STATUS_OK)
         status = check_space(config, summary, err);
     if (status == STATUS_OK)

@@ -143,7 +143,7 @@ static bool go_on(void *arg, uint64_t bytes)
 
 static const struct snapshot_watch watch = {go_on, NULL};
 
-/* What a run has made so far. */
+/* The results of a run so far. */
 struct backup {
     char file[CLUSTER_PATH_SIZE]; /* the node's snapshot, and then its copy in the folder */
     char name[BACKUP_NAME_SIZE];

@@ -46,7 +46,7 @@ static const char *rest_of(const char *name, const char *like)
     return name + size + sizeof suffix - 1;
 }
 
-/* What file_draft_open creates. */
+/* True for a temporary file of file_draft_open. */
 static bool is_leftover(const char *rest)
 {
     return rest[0] == '.' && strspn(rest + 1, "0123456789abcdef") == 16 && strcmp(rest + 17, ".tmp") == 0;
@@ -129,7 +129,7 @@ static int by_name(const void *a, const void *b)
 
 static enum status note(struct found *found, const char *name, struct error *err)
 {
-    if ((found->count & (found->count - 1)) == 0) { /* full: its room is a power of two */
+    if ((found->count & (found->count - 1)) == 0) { /* full: its capacity is a power of two */
         void *grown = reallocarray(found->names, found->count > 0 ? 2 * (size_t)found->count : 1, BACKUP_NAME_SIZE);
         if (grown == NULL)
             return error_set(err, STATUS_NO_MEMORY, "out of memory");

@@ -104,8 +104,8 @@ struct id id_next(struct id_source *source, int64_t now_ms)
 {
     int64_t ms = now_ms < 0 ? 0 : now_ms > time_max ? time_max : now_ms;
     struct id *last = &source->last;
-    /* If the clock stood still or went back a little, keep the last time, so that ids still increase. If it went back
-     * far, it had been wrong: follow it, because ids order the runs. */
+    /* If the clock stood still or was set back a little, keep the last time, so that ids still increase. If it was set
+     * back far, it had been wrong: follow it, because ids order the runs. */
     if (!id_is_zero(last) && ms <= id_time_ms(last) && id_time_ms(last) - ms < TIME_BACK_MAX_MS) {
         increment(last);
         return *last;

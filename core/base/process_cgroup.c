@@ -168,7 +168,7 @@ static void end_if_abandoned(int parent, const char *name)
 
 /* --- making one --- */
 
-/* Other threads must not take a new group for one that a killed process has left. */
+/* Other threads must not mistake a new group for a leftover of a killed process. */
 static pthread_mutex_t making = PTHREAD_MUTEX_INITIALIZER;
 
 static bool make_folder(struct process_cgroup *group)

@@ -66,7 +66,7 @@ void config_report_warnings(const struct config *config, config_report report, v
 struct reading {
     const char *label;
     struct problems *problems;
-    struct loader *loader; /* gets the warnings; NULL: nobody */
+    struct loader *loader; /* gets the warnings; NULL: they are dropped */
 };
 
 static void report_fault(void *arg, const struct yaml_fault *fault)

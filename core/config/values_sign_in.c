@@ -1,4 +1,4 @@
-/* Who may sign in: auth.users, and the roles in auth.oidc.roles and auth.oidc.people. */
+/* The people who may sign in: auth.users, and the roles in auth.oidc.roles and auth.oidc.people. */
 #include <stddef.h>
 #include <stdlib.h>
 

@@ -133,7 +133,7 @@ static void follow_role(struct consensus *consensus, const struct raft_output *o
     if (needs_ticks(consensus)) {
         consensus_tick(consensus);
     } else {
-        (void)uv_timer_stop(&consensus->tick_timer); /* a single node waits for nobody and needs no ticks */
+        (void)uv_timer_stop(&consensus->tick_timer); /* a single node has no peers and needs no ticks */
         contact_look(consensus); /* a last check: during an election on a slow disk the majority may have seemed lost */
     }
 }

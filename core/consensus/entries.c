@@ -1,4 +1,4 @@
-/* Entries on their way from the core to the log and to the applier. They stay in the batch that was written until
+/* Passes entries from the core to the log and to the applier. They stay in the batch that was written until
  * they are committed, so that they need not be read back from disk. */
 #include <assert.h>
 #include <stdlib.h>

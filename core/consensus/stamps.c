@@ -49,7 +49,7 @@ void stamps_write(const struct consensus *consensus, struct buffer *command, int
 {
     bool has_room =
         command->size + COMMAND_RAISE_SIZE <=
-        ENTRY_SIZE_MAX; /* a command of maximum size, made before the feature level rose, has no room for it */
+        ENTRY_SIZE_MAX; /* a command of maximum size, made before the feature level rose, has no space for it */
     if (consensus->feature_level >= COMMAND_FORMAT_TAGGED && has_room &&
         command_format_of(buffer_bytes(command)) == COMMAND_FORMAT)
         command_raise(command, NULL);

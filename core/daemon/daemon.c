@@ -372,7 +372,7 @@ static void apply_log_level(enum log_level level)
     log_set_lowest(level);
     const struct log_field fields[] = {
         {.key = "logging.level changed"}, LOG_STRING("level", log_level_name(level)), {.key = NULL}};
-    log_write(LOG_LEVEL_INFO, fields); /* also at a higher level: the log goes on with other lines */
+    log_write(LOG_LEVEL_INFO, fields); /* also at a higher level: the log continues with other lines */
 }
 
 /* logging.level, auth.users and auth.oidc take effect, the other keys at the next start. A file that was edited since

@@ -131,7 +131,7 @@ void starting_end(struct starting *starting)
 {
     if (!starting->is_running)
         return;
-    (void)!write(starting->stop[1], "", 1); /* an empty pipe has room */
+    (void)!write(starting->stop[1], "", 1); /* an empty pipe always takes one byte */
     (void)pthread_join(starting->thread, NULL);
     (void)close(starting->listener);
     (void)close(starting->stop[0]);

@@ -29,7 +29,7 @@ uint32_t attention_urgency(const struct job_health *health)
     return health->state == HEALTH_FAILING ? 1 + health->count : health->state != HEALTH_BLOCKED;
 }
 
-/* What the newest runs add to the health. */
+/* The effect of the newest runs on the health. */
 struct findings {
     struct typical typical;
     struct id running, failed; /* the newest of each; zero: none */

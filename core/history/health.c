@@ -262,7 +262,7 @@ static enum status judge_results(struct judging *j)
     return STATUS_OK;
 }
 
-/* What a person has decided. */
+/* The health that results from a user's decision. */
 static enum status judge_switches(struct judging *j)
 {
     struct job_spec spec;

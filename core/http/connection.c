@@ -529,7 +529,7 @@ static void receive(struct connection *connection, const char *data, size_t size
         connection_take(connection, data, size);
 }
 
-/* Whoever comes later waits behind those who wait already. In the other states input is only kept or dropped. */
+/* A connection queues behind those that wait already. In the other states input is only kept or dropped. */
 static bool must_wait(const struct connection *connection)
 {
     if (connection->unread.size > 0)

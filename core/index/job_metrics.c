@@ -16,11 +16,11 @@ struct figures {
 
 struct job_metrics {
     uint32_t max, count;
-    struct figures **items; /* the jobs that are shown, by serial; room for `max` */
+    struct figures **items; /* the jobs that are shown, by serial; the capacity is `max` */
     uint64_t reached;       /* of the jobs without METRICS_TAG, those up to this serial are shown */
     enum {
         MISSING_NOTHING,
-        MISSING_SOME, /* there is room, and later jobs may take it */
+        MISSING_SOME, /* the table is not full, so later jobs may enter it */
         MISSING_ALL,  /* all jobs must be looked at */
     } missing;
     struct buffer measured; /* uint64_t, ascending: the serials of all jobs with METRICS_TAG */
@@ -316,7 +316,7 @@ struct selection {
     struct job_metrics *metrics;
     struct figures **items; /* all: the new ones; those that are known are not read again */
     uint32_t count;
-    uint32_t others; /* jobs without the tag for which there is still room */
+    uint32_t others; /* jobs without the tag that still fit */
     uint64_t last;   /* serial of the last job that was looked at */
     enum status status;
     struct error *err;
@@ -396,7 +396,7 @@ static enum status add_measured(struct selection *selection, struct state_view *
         struct figures *job = find(old, serial);
         enum status status = job == NULL ? state_get_spec(view, serial, &spec, selection->err) : STATUS_OK;
         if (status == STATUS_NOT_FOUND)
-            continue; /* deleted; the change is on its way */
+            continue; /* deleted; the change is pending */
         selection->status = status;
         if (status == STATUS_OK)
             (void)add(selection, job != NULL ? job : new_figures(serial, &spec)); /* the loop reads the status */

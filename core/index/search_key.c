@@ -100,7 +100,7 @@ size_t search_key_make(const struct job_row *row, uint8_t out[RECORD_MAX])
 {
     struct making making = {.record = out};
     struct bytes name = document_name(row->document);
-    name.size = name.size < JOB_NAME_MAX ? name.size : JOB_NAME_MAX; /* the API takes no longer one */
+    name.size = name.size < JOB_NAME_MAX ? name.size : JOB_NAME_MAX; /* the API refuses a longer one */
     memset(out, 0, RECORD_HEAD);
     out[FLAGS] = row->enabled ? RECORD_IS_ENABLED : 0;
     out[NAME] = (uint8_t)name.size;

@@ -103,7 +103,7 @@ static enum status set_token(void *arg, struct bytes key, struct bytes row, stru
         return STATUS_OK;
     const struct issued_token *before = token_table_get(table, name);
     uint64_t noted_ms = before != NULL ? before->noted_ms : 0;
-    remove_token(table, name); /* first, so that a withdrawn token is gone whatever fails */
+    remove_token(table, name); /* first, so that a revoked token is gone whatever fails */
     enum status status = row.size > 0 ? add_token(table, name, row, err) : STATUS_OK;
     if (status == STATUS_OK && row.size > 0)
         token_table_get(table, name)->noted_ms = noted_ms;

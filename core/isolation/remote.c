@@ -12,7 +12,7 @@
 
 enum {
     NS_PER_MS = 1000000,
-    FIRST_WAIT_MS = 3000,       /* for create(), before the node goes on without the executor */
+    FIRST_WAIT_MS = 3000,       /* for create(), before the node continues without the executor */
     FRAME_KEPT_MAX = 64 * 1024, /* memory of a frame that stays for the next one */
     CAUSE_SIZE = 256,
 };
@@ -55,7 +55,7 @@ struct remote {
     bool has_tried, is_stopping, has_review;
     struct call *calls[LANE_COUNT]; /* NULL: none is made */
     uint64_t runs_lane_returned_ns;
-    /* What is known about the end of the process, before it ends. */
+    /* Facts about the end of the process that arrive before it ends. */
     bool has_note, has_failed;
     enum wire_kind noted_kind; /* 0: a thread of the plugin */
     uint64_t noted_token;
@@ -375,7 +375,7 @@ static bool take_frame(void *arg, struct wire_frame *frame)
     }
 }
 
-/* What the plugin prints goes to the log with its name, and with the limit for its lines. */
+/* The plugin's output goes to the log with its name, and with the limit for its lines. */
 static void take_line(void *arg, const char *text)
 {
     struct remote *remote = arg;
@@ -591,7 +591,7 @@ static void serve(struct remote *remote, const struct host_watcher *watcher, enu
     }
 }
 
-/* A caller may use the socket, and wait for room in it, or may be about to kill the process. */
+/* A caller may use the socket, and wait until it is writable, or may be about to kill the process. */
 static int end_process(struct remote *remote, const struct host_watcher *watcher, struct host_process *ret)
 {
     set_state(remote, REMOTE_RESTS);

@@ -38,7 +38,7 @@ struct member {
     const char *end; /* of the value */
 };
 
-/* *at: behind the brace of the object, or what the call before has left. */
+/* *at: behind the brace of the object, or where the previous call stopped. */
 static bool next_member(const char **at, const char *end, struct member *ret)
 {
     if (*at >= end || **at != '"')

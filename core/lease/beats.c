@@ -86,7 +86,7 @@ static void answered(struct lease *lease, uint64_t seq, bool is_over)
     if (seq <= beats->over_seq || seq > beats->seq || beats->seq - seq >= BEATS_UNANSWERED_MAX)
         return;
     if (is_over) {
-        beats->over_seq = beats->seq; /* beats that are still on their way belong to the same session */
+        beats->over_seq = beats->seq; /* beats that are still in flight belong to the same session */
         runner->session_over(runner->arg);
     } else {
         runner->lease(runner->arg, beats->sent_ms[seq % BEATS_UNANSWERED_MAX] + lease->config.lease_timeout_ms);

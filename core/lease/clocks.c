@@ -17,7 +17,7 @@ static struct clock_seen *place_of(struct clocks *clocks, uint64_t node)
             oldest = &clocks->seen[i];
     }
     struct clock_seen *place =
-        clocks->count < RAFT_MEMBERS_MAX ? &clocks->seen[clocks->count++] : oldest; /* that member has left */
+        clocks->count < RAFT_MEMBERS_MAX ? &clocks->seen[clocks->count++] : oldest; /* that member was removed */
     *place = (struct clock_seen){.node = node};
     return place;
 }

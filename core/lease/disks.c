@@ -16,7 +16,7 @@ void disks_heard(struct disks *disks, const struct disk_seen *seen)
             return;
         }
         if (disks->seen[i].heard_ms < disks->seen[place].heard_ms)
-            place = i; /* the oldest report: that member has left */
+            place = i; /* the oldest report: that member was removed */
     }
     disks->seen[disks->count < RAFT_MEMBERS_MAX ? disks->count++ : place] = *seen;
 }

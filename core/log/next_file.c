@@ -8,7 +8,7 @@
 #include "base/file.h"
 #include "base/logging.h"
 
-enum { STEP = 1 << 20, SPARE_FILES = 4 /* that the disk must have room for: the last space is not for zeros */ };
+enum { STEP = 1 << 20, SPARE_FILES = 4 /* free space needed, in files: preallocation must not fill the disk */ };
 
 struct next_file {
     char directory[DATA_DIR_PATH_SIZE];

@@ -249,7 +249,7 @@ enum status log_store_read(struct log_store *log, uint64_t from, log_walk walk, 
 
 /* --- writing --- */
 
-/* What a write adds, before it is durable. */
+/* The additions of a write that is not durable yet. */
 struct writing {
     struct log_store *log;
     struct segment segment; /* where it goes */

@@ -306,7 +306,7 @@ static bool has_caught_up(const struct raft_status *status, uint64_t id)
 }
 
 /* Tells a guest that it was admitted, once per link: if the message is lost, the link is lost too, and the next one
- * starts again. Only after the admission is committed, because a guest that was told is deleted from the list. */
+ * starts again. Only after the admission is committed, because a notified guest is deleted from the list. */
 static void tell_guests(struct membership *membership, const struct raft_status *status)
 {
     if (status->conf_index > status->commit)

@@ -142,7 +142,8 @@ void membership_reached(struct membership *membership, struct transport_link lin
     if (status.conf_index <= status.commit && raft_conf_find(status.conf, remote->node) != NULL)
         end_invitation(membership, invitation, STATUS_OK, ""); /* the node has asked by itself and was admitted */
     else if (id_is_zero(&remote->cluster_id) &&
-             (remote->features & HELLO_ASKS_PEERS) != 0) /* otherwise the node was removed, and asks nobody */
+             (remote->features & HELLO_ASKS_PEERS) !=
+                 0) /* otherwise the node was removed, and does not ask for admission */
         invitation->asks_peers = true;
     else if (!id_is_zero(&remote->cluster_id) && id_compare(&remote->cluster_id, &membership->self.cluster_id) != 0)
         joining_ask(membership, link);

@@ -333,7 +333,7 @@ static void hold_members(struct membership *membership, const struct raft_status
         consensus_wake(membership->config.consensus); /* runs may be waiting for a node */
 }
 
-/* The node has left. */
+/* The node has left the cluster. */
 static void forget(struct membership *membership, uint64_t node)
 {
     struct error err;

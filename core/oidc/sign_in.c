@@ -25,7 +25,7 @@ enum status oidc_discover(const struct oidc_client *client, struct metadata *ret
             ? error_set(err, STATUS_NO_MEMORY, "out of memory")
             : fetch(&(struct fetch){.url = url.data, .is_cancelled = client->is_cancelled}, &answer, err);
     if (status == STATUS_UNAUTHENTICATED)
-        status = err->code = STATUS_PROVIDER_FAILED; /* nobody was refused yet */
+        status = err->code = STATUS_PROVIDER_FAILED; /* no user was refused yet */
     if (status == STATUS_OK)
         status = metadata_read(buffer_bytes(&answer), client->issuer, client->groups_claim, ret, err);
     buffer_deinit(&url);

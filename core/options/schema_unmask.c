@@ -65,7 +65,7 @@ static enum status restore_inside(struct unmasking *u, cJSON *value, const char 
     return replace(u, value, u->text.data);
 }
 
-/* Every rule allows a mask for the whole value: readers without a token see no text at all, and nobody does if the
+/* Every rule allows a mask for the whole value: readers without a token see no text at all, and no reader does if the
  * plugin is not loaded. */
 static enum status restore_text(struct unmasking *u, cJSON *value, const cJSON *stored, enum mask_rule rule)
 {

@@ -151,7 +151,7 @@ static int32_t host_log_level(const struct chronos_host *host)
 #define RESULT_SIZE_1_0 (offsetof(struct chronos_result, n_attributes) + sizeof(uint64_t))
 
 /* Copies the result into a struct of the host's size and limits every field to its range. An invalid result becomes
- * LOST, because the run has ended but nobody knows how. `message` holds the text that the copy points to. */
+ * LOST, because the run has ended with an unknown result. `message` holds the text that the copy points to. */
 static struct chronos_result checked_result(struct plugin_host_data *data, uint64_t run_token,
                                             const struct chronos_result *given, char message[RUN_ERROR_MAX + 1])
 {
@@ -319,7 +319,7 @@ static void host_fail(const struct chronos_host *host, const struct chronos_erro
         (void)plugin_text_clean(from.msg, sizeof from.msg, given->msg, strnlen(given->msg, sizeof given->msg));
         clean(data, from.msg, sizeof from.msg);
     }
-    /* Logged without the rate limit, because nobody may miss this line. */
+    /* Logged without the rate limit, because this line must not be dropped. */
     LOG_ERROR("plugin instance failed", LOG_STRING("plugin", data->component->plugin_name),
               LOG_STRING("instance", data->label), LOG_INT("code", from.code), LOG_STRING("error", from.msg));
     if (!data->sink.failed)

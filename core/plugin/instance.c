@@ -115,7 +115,7 @@ static void report_leaks(const struct plugin_host_data *data)
 
 enum { SETUP_SLOW_MS = 5000, SETUP_MAX_MS = 20000 };
 
-/* Watches a call that the node cannot go on without, and that no other thread can end. */
+/* Watches a call that the node cannot continue without, and that no other thread can end. */
 struct watch {
     const struct plugin_component *component;
     const char *label, *function;
@@ -159,7 +159,7 @@ static void watch_begin(struct watch *watch, const struct plugin_instance *insta
 {
     *watch = (struct watch){.component = instance->component, .label = instance->data->label, .function = function};
     wake_init(&watch->wake);
-    watch->is_running = pthread_create(&watch->thread, NULL, watch_call, watch) == 0; /* goes on without it */
+    watch->is_running = pthread_create(&watch->thread, NULL, watch_call, watch) == 0; /* continues without it */
 }
 
 static void watch_end(struct watch *watch)
@@ -188,7 +188,7 @@ static int32_t call_create(struct plugin_instance *instance, bool is_watched, vo
     return code;
 }
 
-/* The end of an executor has a deadline of its own, after which the node goes on (run/dispatcher.c). */
+/* The end of an executor has a deadline of its own, after which the node continues (run/dispatcher.c). */
 static void call_destroy(struct plugin_instance *instance)
 {
     struct plugin_call call = {.component = instance->component, .function = "destroy", .job = ""};

@@ -317,7 +317,7 @@ int32_t plugin_spawn_start(struct plugin_spawn *spawn, const struct chronos_spaw
 
 /* -- end ----------------------------------------------------------------------------------------------------------- */
 
-/* The first process is not reaped yet, so that its id can belong to nobody else. */
+/* The first process is not reaped yet, so that its id cannot be reused. */
 static void send_signal(const struct child *child, int number)
 {
     (void)kill(-child->pid, number);

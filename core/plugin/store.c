@@ -27,7 +27,7 @@ struct store {
     struct buffer *sealed; /* [writer] a value with its checksum; NULL: the rows have none */
     struct table *tables;  /* only with checksums */
     size_t table_count;
-    void (*damaged)(void *arg, const struct error *err); /* NULL: nobody asks */
+    void (*damaged)(void *arg, const struct error *err); /* may be NULL */
     void *damaged_arg;
 };
 

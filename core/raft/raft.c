@@ -272,7 +272,7 @@ enum status raft_step(struct raft *r, const struct raft_message *m, bool *ret_di
     if (!settle_terms(r, m))
         return STATUS_OK;
     if (from_leader(m->type) && (r->role == RAFT_LEADER || raft_leader_lacks_commit(r, m))) {
-        *ret_diverged = true; /* Election Safety or Leader Completeness is broken: a disk went back */
+        *ret_diverged = true; /* Election Safety or Leader Completeness is broken: a disk was rolled back */
         return STATUS_CORRUPT;
     }
     switch ((enum raft_message_type)m->type) {

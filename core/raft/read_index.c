@@ -108,7 +108,7 @@ enum status raft_read_index(struct raft *r, uint64_t ctx)
 void raft_recv_read(struct raft *r, const struct raft_message *m)
 {
     if (r->role == RAFT_LEADER)
-        (void)add(r, m->ctx, m->from); /* if there is no room, the asking node times out */
+        (void)add(r, m->ctx, m->from); /* if the queue is full, the asking node times out */
 }
 
 void raft_recv_read_response(struct raft *r, const struct raft_message *m)

@@ -136,7 +136,7 @@ enum status raft_recv_append(struct raft *r, const struct raft_message *m, bool 
 void raft_recv_heartbeat(struct raft *r, const struct raft_message *m)
 {
     raft_heard_leader(r, m->from);
-    /* The leader sends min(match, commit), so this node has the entry, unless its disk went back. That cannot be
+    /* The leader sends min(match, commit), so this node has the entry, unless its disk was rolled back. That cannot be
      * checked if the leader has compacted the entry, and so does not know its term. A snapshot follows then. */
     const bool is_compacted = m->log.index != 0 && m->log.term == 0;
     if (!r->installing && !raft_check_losses(r, m) && !is_compacted && m->commit <= r->log.last.index)

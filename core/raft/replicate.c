@@ -202,7 +202,7 @@ static void send_what_fits(struct raft *r, struct raft_progress *p)
 static void send_heartbeat(struct raft *r, const struct raft_progress *p)
 {
     struct raft_message *m = new_message(r);
-    assert(m != NULL); /* heartbeats are queued first, so there is room */
+    assert(m != NULL); /* heartbeats are queued first, so the queue is not full */
     *m = (struct raft_message){.type = RAFT_HEARTBEAT,
                                .from = r->config.id,
                                .to = p->id,

@@ -64,7 +64,7 @@ static uint64_t needed_seq(const struct raft *r, const struct raft_message *m)
     return durable ? 0 : seq_of_now(r);
 }
 
-enum { ACKNOWLEDGEMENTS_MAX = RAFT_MESSAGES_MAX - 64 }; /* keep room for heartbeats and votes when the disk is slow */
+enum { ACKNOWLEDGEMENTS_MAX = RAFT_MESSAGES_MAX - 64 }; /* keep space for heartbeats and votes when the disk is slow */
 
 /* A newer acknowledgement that waits for the same write replaces the older one. */
 static struct queued_message *superseded(struct raft *r, const struct raft_message *m, uint64_t needs_seq)

@@ -519,7 +519,7 @@ static void close_outlet(const struct attempts *attempts, const struct outlet *o
     if (outlet->capture == NULL)
         return;
     for (int32_t stream = 1; outlet->masker != NULL && stream <= STREAMS; stream++)
-        (void)outlet_write(outlet, attempts->clock->wall_ms(attempts->clock->arg), stream, NULL); /* nobody to tell */
+        (void)outlet_write(outlet, attempts->clock->wall_ms(attempts->clock->arg), stream, NULL); /* best effort */
     capture_close(outlet->capture);
 }
 

@@ -125,7 +125,7 @@ static size_t room_for(const struct capture *capture, size_t size)
     return size < room ? size : room;
 }
 
-/* Returns the number of bytes for which there was room. */
+/* Returns the number of bytes that fit. */
 static size_t keep(struct capture *capture, const void *data, size_t size)
 {
     size_t taken = room_for(capture, size);

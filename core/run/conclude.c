@@ -168,7 +168,7 @@ static void say_lost(struct attempt *attempt)
              LOG_STRING("plugin", component->plugin_name), LOG_STRING("function", "complete"));
 }
 
-/* Combines the executor's result with what it was asked to do. A success stays one, even if a cancel was on its way. */
+/* Combines the executor's result with what it was asked to do. A success stays one, even if a cancel was in flight. */
 static void judge(struct attempt *attempt)
 {
     struct run_report *report = &attempt->report;

@@ -121,7 +121,7 @@ static bool read_crash(const struct notes *old, struct earlier_crash *ret)
     return read_runs(old, ret);
 }
 
-/* Keeps the notes if the cluster must be told. */
+/* Keeps the notes if they must be reported to the cluster. */
 static void look_back(const char *path)
 {
     struct earlier_crash crash = {.count = 0};

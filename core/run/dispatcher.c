@@ -289,7 +289,7 @@ static void *run(void *arg)
     dispatcher->is_destroying = true;
     wake_signal(&dispatcher->wake);
     wake_unlock(&dispatcher->wake);
-    if (is_wanted) /* here, because destroy() may hang, and the node must go on */
+    if (is_wanted) /* here, because destroy() may hang, and the node must continue */
         plugin_instance_free(dispatcher->instance);
     wake_lock(&dispatcher->wake);
     dispatcher->exited = true;
@@ -548,7 +548,7 @@ struct attempt *dispatcher_take_back_any(struct dispatcher *dispatcher)
     return attempt;
 }
 
-/* Reserves room for one more cancel. An attempt is cancelled only a few times, which limits their number. */
+/* Reserves space for one more cancel. An attempt is cancelled only a few times, which limits their number. */
 static bool reserve_cancel(struct dispatcher *dispatcher)
 {
     uint32_t used = dispatcher->cancel_first + dispatcher->cancel_count;

@@ -1,6 +1,6 @@
 /* This node's lease: while a leader answers, the node keeps its runs. Without answers, it must end them before the
- * lease ends, because then other nodes get them. Runs of jobs with on_lease_loss: continue go on, so they may run
- * twice. */
+ * lease ends, because then other nodes get them. Runs of jobs with on_lease_loss: continue keep running, so they may
+ * run twice. */
 #include "base/logging.h"
 #include "run/run_internal.h"
 

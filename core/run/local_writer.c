@@ -133,7 +133,7 @@ static enum status write_one(struct local_writer *writer, struct store_txn *txn,
     return STATUS_OK;
 }
 
-/* What to leave out when the disk is full: first output, then rows of the outbox, whose reports are sent as long as the
+/* A write to a full disk omits first output, then rows of the outbox, whose reports are sent as long as the
  * node runs. */
 enum effort { WRITE_ALL, WRITE_NO_OUTPUT, WRITE_DELETES };
 

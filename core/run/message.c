@@ -103,7 +103,7 @@ static void append_failure(struct buffer *out, const cJSON *event)
         buffer_appendf(out, " (%d runs in a row)", count);
 }
 
-/* What happened, without the reason: "backup failed". */
+/* Appends the event without the reason: "backup failed". */
 static void append_sentence(struct buffer *out, const cJSON *event)
 {
     const char *kind = text_of(event, "event");

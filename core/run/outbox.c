@@ -12,7 +12,7 @@ static void flush(struct runner *runner)
     local_writer_put_outbox(runner->writer, &runner->reports.outbox_rows);
 }
 
-/* No effect for an attempt that goes on, a stored report, or an attempt that was given up. */
+/* No effect for a running attempt, a stored report, or an attempt that was given up. */
 static void add(struct runner *runner, struct attempt *attempt)
 {
     struct reports *reports = &runner->reports;

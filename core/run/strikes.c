@@ -131,7 +131,7 @@ static int by_serial(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-/* Each job once; `ret` has room for `count`. */
+/* Each job once; `ret` has space for `count`. */
 static uint32_t find_jobs(struct runner *runner, const struct id *executions, uint32_t count,
                           const struct strike *strike, uint64_t *ret)
 {
@@ -263,7 +263,7 @@ static void tell_earlier_crash(struct runner *runner)
     strike_jobs(runner, &strike, instance_find(runner, crash.executor), crash.executions, crash.count);
     free(crash.executions);
     if (strikes_are_told(runner))
-        crash_notes_forget(); /* nobody is to be told */
+        crash_notes_forget(); /* there is nothing to report */
 }
 
 void strikes_begin(struct runner *runner)

@@ -68,7 +68,7 @@ static void look_at_program(const struct search *search, const char *path)
         note(search->obstacles, OBSTACLE_MAIL, name, NULL, false);
 }
 
-/* A file that the command uses and then removes is for nobody else. */
+/* A file that the command uses and then removes is private to it. */
 static void look_at_own(struct search *search, const struct command_use *use)
 {
     struct obstacle *own = &search->obstacles->of[OBSTACLE_OWN];

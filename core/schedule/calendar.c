@@ -74,7 +74,7 @@ static bool in_weekly(const struct calendar *calendar, int64_t day, int64_t seco
     return inside;
 }
 
-/* What the local clock decides, within the span of one offset. */
+/* Applies the rules that use local time, within the span of one offset. */
 static bool in_local(const struct calendar *calendar, const struct zone *zone, int64_t at_ms, int64_t *ret_until_ms)
 {
     int64_t second = floor_div(at_ms, 1000), folded = second - zone_fold(zone, second);

@@ -32,7 +32,7 @@ static const struct unit units[] = {
 };
 enum { UNIT_COUNT = sizeof units / sizeof units[0] };
 
-/* Each unit at most once, in this order. *next is where the search goes on. */
+/* Each unit at most once, in this order. *next is where the search resumes. */
 static const struct unit *find_unit(char letter, bool is_time, size_t *next)
 {
     for (size_t i = *next; i < UNIT_COUNT; i++)

@@ -1,4 +1,4 @@
-/* What a schedule does when the clock is set back: the rule of cron(8), and the interval of @every. */
+/* The behaviour of a schedule when the clock is set back: the rule of cron(8), and the interval of @every. */
 #include "schedule/schedule_internal.h"
 
 enum { HOUR_MS = 60 * 60 * 1000 };

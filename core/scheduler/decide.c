@@ -198,7 +198,8 @@ static void count_leap(struct walk *walk)
         walk->dropped.last_ms = walk->landed_ms;
 }
 
-/* A pause or a calendar refuses the slot. After GAP_COUNT_MAX such slots the walk goes on where that ends. */
+/* A pause or a calendar refuses the slot. After GAP_COUNT_MAX such slots the walk resumes at the end of the pause or
+ * the refused period. */
 static bool walk_refused(struct scheduler *s, struct walk *walk, int64_t slot_ms, int64_t limit_ms)
 {
     int64_t until_ms;

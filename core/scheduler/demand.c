@@ -1,4 +1,4 @@
-/* What runs need from a node. */
+/* The requirements that runs have of a node. */
 #include <assert.h>
 #include <stddef.h>
 #include <stdio.h>

@@ -168,7 +168,7 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
     return true;
 }
 
-/* --- FOLLOW: dependents, and events that nobody needs any more --- */
+/* --- FOLLOW: dependents, and obsolete events --- */
 
 struct following {
     struct flight *flight;
@@ -255,7 +255,7 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
         flush(s, following); /* one command is built at a time */
         return trigger_propose(s, job, &cause, &event, now_ms);
     }
-    /* Whoever has edited the job since wants to keep it; one on which others depend stays, too. */
+    /* A job that was edited since is kept, and so is one on which others depend. */
     if (event->kind == EVENT_LAST && has_rules && !job->enabled && job->version == event->count && !event->is_refused) {
         flush(s, following);
         const struct watched *watched = watched_find(s, job->serial); /* notifiers choose its events by its tags */
@@ -278,7 +278,7 @@ void events_propose(struct scheduler *s, int64_t now_ms)
     while ((event = map_next(&s->events, &cursor)) != NULL) {
         if (event->in_flight || job_event_is_message(event->kind) || answer(s, &following, event, now_ms))
             continue;
-        s->events_ms = INT64_MIN; /* there was no room for more */
+        s->events_ms = INT64_MIN; /* more did not fit */
         break;
     }
     flush(s, &following);

@@ -86,7 +86,7 @@ static bool are_free(struct scheduler *s, const struct run *run)
     return true;
 }
 
-/* What a user asked for just now goes on. */
+/* A pause does not stop a run that a user has just requested. */
 bool run_is_paused(struct scheduler *s, const struct run *run)
 {
     int64_t ignored;
@@ -108,7 +108,7 @@ void gate_push(struct scheduler *s, struct run *run)
         run_list_insert(&s->gated, run);
 }
 
-/* *ret_node -1: it goes on waiting. */
+/* *ret_node -1: it keeps waiting. */
 static void look(struct scheduler *s, struct run *run, int *ret_node)
 {
     enum reason reason = REASON_LOCK;

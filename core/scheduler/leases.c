@@ -23,7 +23,7 @@ void leases_begin(struct scheduler *s)
         if (s->nodes[i].health == NODE_FREE)
             continue;
         s->nodes[i].is_watched = s->nodes[i].is_held = false;
-        /* It may have started again since its row was written. Its first beat is on its way. */
+        /* It may have started again since its row was written. Its first beat has not arrived yet. */
         s->nodes[i].health = s->nodes[i].lease_ms > 0 ? NODE_SILENT : NODE_PLACEABLE;
         node_reclassify_runs(s, (int)i);
     }
@@ -34,7 +34,7 @@ bool scheduler_node_beat(struct scheduler *s, const char *name, uint64_t session
 {
     int i = node_find(s, name);
     if (i < 0 || s->nodes[i].session != session) {
-        /* The session's row is on its way; the beats count once it is applied. The session before it gets no more runs,
+        /* The session's row is pending; the beats count once it is applied. The session before it gets no more runs,
          * because they would be lost. */
         if (!is_announced)
             scheduler_node_silent(s, name);

@@ -120,7 +120,7 @@ static bool send(struct scheduler *s, struct rules *notifier, struct message *me
     return trigger_propose(s, notifier->job, &cause, message->events, now_ms);
 }
 
-/* Nobody is to hear of them. */
+/* Drops the events that no notifier wants. */
 static void forget_unwanted(struct scheduler *s)
 {
     struct event_key keys[DECISIONS_PER_ENTRY_MAX];

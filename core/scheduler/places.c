@@ -49,8 +49,8 @@ void place_free(struct scheduler *s, struct place *place)
     *place = (struct place){.team = NULL};
 }
 
-/* After a crash of the node nobody knows which requests it had sent. So with on_node_loss: fail they keep their places,
- * and further runs stay with the leader. */
+/* After a crash of the node it is unknown which requests it had sent. So with on_node_loss: fail they keep their
+ * places, and further runs stay with the leader. */
 static bool needs_no_place(const struct run *run)
 {
     return run_is_deferred(run) && (run->job == NULL || !run->job->fails_with_node);

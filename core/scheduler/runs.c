@@ -296,7 +296,7 @@ static void enqueue_retries(struct scheduler *s, int64_t now_ms)
             heap_remove(&s->retries, &run->retry);
             if (s->now.refuses_pings)
                 continue;                    /* scheduler_outage looks at it again */
-            run_list_push(&s->orphans, run); /* nobody has reported it in time */
+            run_list_push(&s->orphans, run); /* no node has reported it in time */
             s->again = true;
             continue;
         }

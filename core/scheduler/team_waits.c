@@ -1,5 +1,5 @@
-/* A waiting run has the reason of the moment when it began to wait. If its team becomes the cause, or is it no longer,
- * the leader writes that to the state. Likewise if a run with locks waits for something else than a lock. */
+/* A waiting run has the reason of the moment when it began to wait. If its team becomes the cause, or stops being the
+ * cause, the leader writes that to the state. Likewise if a run with locks waits for something else than a lock. */
 #include "scheduler/scheduler_internal.h"
 
 struct telling {

@@ -1,4 +1,4 @@
-/* What only the leader's clock tells: a run that takes too long, a job without a success. */
+/* Events that only the leader's clock detects: a run that takes too long, a job without a success. */
 #include <stddef.h>
 #include <string.h>
 
@@ -52,7 +52,7 @@ void delays_follow_clock(struct scheduler *s)
             run_classify(s, ruled->run);
 }
 
-/* Runs go on for as long as before; the others look at the clock anew. */
+/* The timers of runs keep their remaining time; the others are computed again from the clock. */
 void timers_follow_clock(struct scheduler *s, int64_t back_ms)
 {
     for (uint32_t i = 0; i < s->warnings.count; i++)

@@ -59,7 +59,7 @@ static void look_at_held(struct reload *reload, struct state_view *view)
         struct job_spec spec;
         struct error err;
         const struct zone *zone;
-        /* With another version, the job's change is still on its way, and will compile it. */
+        /* With another version, the job's change is still pending, and will compile it. */
         if (job->schedule != NULL || state_get_spec(view, job->serial, &spec, &err) != STATUS_OK ||
             spec.version != job->version)
             continue;

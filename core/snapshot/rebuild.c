@@ -132,7 +132,7 @@ static enum status rebuild(const struct rebuild_config *config, struct log *log,
         config->told(config->told_arg, 0, 0);
     if (status == STATUS_OK)
         status = load_newest(config, log, hard.live, ret_volatile, err);
-    if (status == STATUS_NO_SPACE && access(lost, F_OK) == 0) { /* the disk has room for one state */
+    if (status == STATUS_NO_SPACE && access(lost, F_OK) == 0) { /* the disk has space for only one state */
         status = directory_remove(lost, err);
         if (status == STATUS_OK)
             status = load_newest(config, log, hard.live, ret_volatile, err);

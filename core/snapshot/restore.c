@@ -100,7 +100,7 @@ static enum status look(const struct restore_config *config, const struct node_d
     enum status status = path_of_mark(dirs, mark, err);
     if (status != STATUS_OK)
         return status;
-    if (access(mark, F_OK) == 0) { /* an unfinished restore: nobody has used its result */
+    if (access(mark, F_OK) == 0) { /* an unfinished restore: its result was never used */
         *ret = FOUND_OTHER;
         return STATUS_OK;
     }

@@ -100,7 +100,7 @@ static void prune(struct snapshots *snapshots, uint32_t retain, uint64_t known_i
 {
     for (uint32_t i = 0; i + 1 < snapshots->kept_count && snapshots->kept_count > retain;) {
         if (known_index == snapshots->kept[i].index && snapshots->kept_count <= SNAPSHOTS_KEPT_MAX) {
-            i++; /* it may be on its way to another node */
+            i++; /* it may be in transfer to another node */
             continue;
         }
         remove_file(snapshots, snapshots->kept[i].index);
@@ -232,7 +232,7 @@ static void describe_self(const struct snapshots *snapshots, const struct snapsh
     *ret = info;
 }
 
-/* Do not write it again: the new file would differ, and this one may be on its way to another node. */
+/* Do not write it again: the new file would differ, and this one may be in transfer to another node. */
 static bool is_there(const struct taking *taking, uint64_t known_index)
 {
     return known_index != 0 && known_index == taking->info.last.index && access(taking->path, R_OK) == 0;

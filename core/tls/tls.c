@@ -159,7 +159,7 @@ static enum status check_purposes(SSL_CTX *ssl, const struct tls_files *files, s
 
 /* --- revocation lists --- */
 
-/* An expired list stays in use: a cluster must not stop because nobody renewed a list. */
+/* An expired list stays in use: a cluster must not stop because a list was not renewed. */
 static bool is_tolerated(int error)
 {
     return error == X509_V_ERR_UNABLE_TO_GET_CRL || error == X509_V_ERR_CRL_HAS_EXPIRED ||

@@ -34,7 +34,7 @@ struct exporter {
     struct buffer resource;
     struct wake wake;
     pthread_t thread;
-    atomic_int_least64_t stop_at_ms; /* monotonic; 0: it goes on */
+    atomic_int_least64_t stop_at_ms; /* monotonic; 0: no stop is requested */
 
     /* Under the mutex of `wake`. Spans have consecutive numbers. */
     struct waiting_span {

@@ -67,7 +67,7 @@ static void end(struct buffer *out, size_t at)
 {
     uint8_t size[VARINT_SIZE_MAX];
     size_t message = out->size - at, size_size = varint(message, size);
-    buffer_append(out, size, size_size); /* makes room */
+    buffer_append(out, size, size_size); /* reserves the space */
     if (out->failed != STATUS_OK)
         return;
     memmove(out->data + at + size_size, out->data + at, message);

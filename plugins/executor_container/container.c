@@ -16,7 +16,7 @@
 static const struct run_kind kind = {
     .name = "container", .copy = container_job_new, .work = container_run, .release = container_job_free};
 
-/* The threads of the runs, and those that look for what earlier processes have left. */
+/* The threads of the runs, and those that look for leftovers of earlier processes. */
 struct containers {
     void *threads; /* see run_threads.h */
     const struct chronos_host *host;
@@ -90,7 +90,7 @@ static void container_discard(void *self, uint32_t version, const struct chronos
     }
 }
 
-/* A run does not go on, because its output in the meantime is lost. */
+/* A run is not resumed, because its output in the meantime is lost. */
 static int32_t container_reattach(void *self, const struct chronos_run *run, uint32_t version,
                                   const struct chronos_bytes *data, struct chronos_error *err)
 {

@@ -204,7 +204,7 @@ static bool keep_id(struct work *w, const char *body)
 static bool create(struct work *w, bool may_pull)
 {
     struct engine_call call = {.easy = NULL};
-    /* Not ended by a cancel: the engine might make a container whose id nobody knows. */
+    /* Not ended by a cancel: the engine might make a container whose id the plugin never gets. */
     bool is_good = begin(w, &call, "POST", "/containers/create", w->job->request) && finish_call(w, &call, false);
 
     if (is_good && call.status != 201) {

@@ -180,7 +180,7 @@ static bool wait_for_broker(struct publication *p, int64_t until_ns)
     bool writes = mosquitto_want_write(p->client) && !broker_tls_waits(mosquitto_ssl_get(p->client));
     int64_t now = run_now_ns(p->thread), look_ns = now + (int64_t)LOOK_MS * NS_PER_MS;
 
-    if (run_wish(p->thread) != RUN_GO_ON) { /* nobody can take a message back */
+    if (run_wish(p->thread) != RUN_GO_ON) { /* a sent message cannot be recalled */
         return run_ends(p->end, CHRONOS_OUTCOME_CANCELLED, "cancelled%s",
                         p->is_sent ? "; subscribers may have got the message" : "");
     }

@@ -362,7 +362,7 @@ static void pack_default(struct packer *packer, const struct chronos_run *run, c
     }
 }
 
-/* What a notification tells: CHRONOS_EVENT and its like. */
+/* The variables of a notification, such as CHRONOS_EVENT. */
 static void pack_events(struct packer *packer, const struct chronos_run *run)
 {
     static const struct {

@@ -87,7 +87,8 @@ static size_t on_reply(char *line, size_t one, size_t size, void *arg)
         size_t kept = size < sizeof(t->refusal) - 1 ? size : sizeof(t->refusal) - 1;
         memcpy(t->refusal, line, kept);
         t->refusal[strcspn(t->refusal, "\r\n")] = '\0';
-    } else if (!is_refusal && strncmp(line, "221", 3) != 0) { /* it goes on, for example with another recipient */
+    } else if (!is_refusal &&
+               strncmp(line, "221", 3) != 0) { /* the session continues, for example with another recipient */
         t->refusal[0] = '\0';
     }
     return size;

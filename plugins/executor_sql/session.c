@@ -74,7 +74,8 @@ static bool wait_for(struct session *s, short events, int64_t until_ns)
     if (wish != RUN_GO_ON && !s->is_sent) {
         return finish(s, CHRONOS_OUTCOME_CANCELLED, "cancelled before the statement was sent");
     }
-    if (wish != RUN_GO_ON && !s->has_asked) { /* also if the grace period is 0: without it the statement goes on */
+    if (wish != RUN_GO_ON &&
+        !s->has_asked) { /* also if the grace period is 0: without it the statement keeps running */
         ask_server(s);
     }
     if (wish == RUN_FORCE) {

@@ -219,7 +219,7 @@ void store_close(void *self)
 {
     struct store *store = self;
 
-    /* Closing copies the WAL into store.db and deletes it. What was synced must stay so. */
+    /* Closing copies the WAL into store.db and deletes it. Synced data must stay durable. */
     if (store->connection.db != NULL && !store->lazy_pending && !store->copy_pending) {
         (void)connection_set_full(store, true); /* fails only without memory */
     }

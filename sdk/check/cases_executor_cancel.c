@@ -1,4 +1,4 @@
-/* Cases for cancel(): once, again, too late, with a token that nobody knows, and by force. */
+/* Cases for cancel(): once, again, too late, with an unknown token, and by force. */
 #include "executor.h"
 
 enum { LOOK_MS = 200 };

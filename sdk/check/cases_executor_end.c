@@ -14,7 +14,7 @@ static void start_some(struct executor *executor, uint64_t tokens[ACTIVE])
     pause_ms(LOOK_MS); /* so that they have begun their work */
 }
 
-/* What the daemon does when it stops. */
+/* Drains the executor, as the daemon does when it stops. */
 static void check_drain(struct kit *kit)
 {
     enum { GRACE_MS = 500 };

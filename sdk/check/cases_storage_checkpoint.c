@@ -128,7 +128,7 @@ static void check_state(struct kit *kit)
     uint64_t head = verify(&copied, copied_tables);
     KIT_EXPECT(kit, head >= COPY_ROWS && head <= last, "the copy ends at commit %llu; it was made from %d to %llu",
                (unsigned long long)head, COPY_ROWS, (unsigned long long)last);
-    add_row(&copied, copied_tables, head + 1); /* both stores go on, each for itself */
+    add_row(&copied, copied_tables, head + 1); /* both stores continue independently */
     add_row(&driver, tables, last + 1);
     (void)verify(&copied, copied_tables);
     KIT_EXPECT(kit, verify(&driver, tables) == last + 1, "the copied store has changed");

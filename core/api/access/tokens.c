@@ -1,4 +1,4 @@
-/* Tokens over the API. The replicated state has their digests, with role, end, author and last use. A withdrawn or
+/* Tokens over the API. The replicated state has their digests, with role, end, author and last use. A revoked or
  * expired token keeps its row for a day, because idempotency keys belong to its name. */
 #include <stdio.h>
 #include <string.h>
@@ -174,7 +174,7 @@ static void build_new(struct resource_edit *edit, struct state_view *view, struc
 /* --- changes of its document --- */
 
 /* Writes the document with the time in the member `key`; `keeps_digest` false: the token is not valid any more. EXISTS:
- * it has been withdrawn. */
+ * it is revoked already. */
 static enum status write_time(struct bytes document, const char *key, int64_t ms, bool keeps_digest, struct buffer *out,
                               struct error *err)
 {
@@ -210,7 +210,7 @@ static void build_token(struct resource_edit *edit, struct state_view *view, con
     }
     enum status status =
         write_time(present->row.document, "withdrawn_at", edit->now_ms, false, &edit->written, &next->err);
-    if (status == STATUS_EXISTS) { /* it is withdrawn already */
+    if (status == STATUS_EXISTS) { /* it is revoked already */
         next->step = RESOURCE_DONE;
         return;
     }
@@ -273,7 +273,7 @@ static const struct resource_type tokens = {.noun = "token",
                                             .show = show_token,
                                             .add = add_state};
 
-/* "There is no token" would read as "it is withdrawn already". */
+/* "There is no token" would read as "it is revoked already". */
 static enum status check_not_of_file(struct api *api, struct bytes text, struct error *err)
 {
     char name[JOB_NAME_TEXT_SIZE];
@@ -317,7 +317,7 @@ static uint64_t monotonic_ms(const struct api *api)
     return api->config.clock->monotonic_ns(api->config.clock->arg) / NS_PER_MS;
 }
 
-/* The version in the command prevents that a use overwrites a withdrawal. */
+/* The version in the command keeps a use from overwriting a revocation. */
 void token_note_use(struct api *api)
 {
     struct issued_token *token = token_table_get(&api->indexes.issued, api->caller.name);

@@ -354,7 +354,7 @@ static void write_draining(struct json_writer *w, struct cluster_status *status,
         cluster_node_write(w, &status->members[i], status->is_leader, view, operation->api->config.scheduler);
         return;
     }
-    json_object_begin(w); /* the member has left already */
+    json_object_begin(w); /* the member is removed already */
     json_object_end(w);
 }
 

@@ -29,7 +29,7 @@ enum {
 
 static const char no_backfill[] = "the job has no such backfill; a backfill is deleted when its last run has ended";
 
-/* What the client asks for, and what was found. */
+/* The client's request, and the result of the search. */
 struct filling {
     char job[JOB_REFERENCE_SIZE];
     struct zone_loader zones;
@@ -153,7 +153,7 @@ static enum status find_done(const struct timetable *timetable, struct done_slot
     }
     if (done->count > 0)
         qsort(done->times, done->count, sizeof *done->times, compare_times);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the rest has left by retention */
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* retention has deleted the rest */
 }
 
 static enum status refuse_number(const struct filling *filling, struct error *err)
@@ -446,7 +446,7 @@ static enum status read_request(struct api *api, const struct http_request *requ
     return status;
 }
 
-/* Brings this node's state up to date; then `operation` goes on. */
+/* Brings this node's state up to date; then `operation` continues. */
 static void confirm(struct operation *operation)
 {
     struct api *api = operation->api;

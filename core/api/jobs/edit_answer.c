@@ -105,7 +105,7 @@ static enum status write_job(const struct edit *edit, struct state_view *view, s
     }
     bool is_new = edit->http_status == 201;
     id_format(JOB_ID_PREFIX, &edit->job, id);
-    char *at = stpcpy(headers, etag); /* EDIT_HEADERS_SIZE has room for all of them */
+    char *at = stpcpy(headers, etag); /* EDIT_HEADERS_SIZE is enough for all of them */
     if (is_new)
         at = stpcpy(stpcpy(stpcpy(at, "Location: /api/v1/jobs/"), id), "\r\n");
     if (edit->is_replay)

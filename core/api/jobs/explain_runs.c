@@ -41,7 +41,7 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
         } else if (status == STATUS_NOT_FOUND) {
             status = state_get_execution(view, &at, &ended, e->err);
             if (status != STATUS_OK)
-                return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the rest has left by retention */
+                return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* retention has deleted the rest */
             run.status = ended.status;
             run.trigger = ended.trigger;
             run.scheduled_ms = ended.scheduled_ms;

@@ -30,7 +30,7 @@ struct job_export {
     bool is_reading; /* on the pool */
     bool is_waiting; /* to try again; see operation_retry_later */
     bool is_last;    /* no piece follows this one */
-    bool is_gone;    /* the client has left */
+    bool is_gone;    /* the client has disconnected */
 };
 
 static void discard(void *data)

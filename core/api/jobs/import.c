@@ -75,7 +75,7 @@ struct import {
     struct running running[AT_ONCE];
     uint32_t running_count, nameless_count;
     size_t running_bytes;
-    uint32_t place;        /* of `running`, where the next slice goes on */
+    uint32_t place;        /* of `running`, where the next slice starts */
     struct buffer results; /* not sent yet */
 };
 

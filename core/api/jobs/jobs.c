@@ -57,7 +57,8 @@ void job_ping_url(const struct api *api, const char *key, char out[PING_URL_TEXT
                    key); /* both have limits */
 }
 
-/* What a job has besides its document. Whoever knows ping_url can report runs, so viewers do not see it. */
+/* Appends the members of a job that are not in its document. ping_url allows reporting runs, so viewers do not see it.
+ */
 static enum status append_links(const struct api *api, struct state_view *view, uint64_t serial,
                                 enum plugin_reader reader, struct buffer *out, struct error *err)
 {

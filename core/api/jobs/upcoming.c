@@ -23,7 +23,7 @@ struct excluded {
 
 struct upcoming {
     struct id job;
-    int64_t at_ms; /* the search goes on after it */
+    int64_t at_ms; /* the search resumes after it */
     int64_t from_ms;
     int64_t limit_ms; /* SEARCH_MS after the first slot; 0 before that is found */
     uint64_t steps;
@@ -112,7 +112,7 @@ static void write_upcoming(struct json_writer *w, const struct upcoming *u)
     json_object_end(w);
 }
 
-/* `out` stays empty if the search must go on. */
+/* `out` stays empty if the search must continue. */
 static enum status search(struct api *api, struct state_view *view, struct upcoming *u, struct buffer *out,
                           struct error *err)
 {

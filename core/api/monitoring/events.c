@@ -4,7 +4,7 @@
  * listener that resumes, or for which one piece is too small, is `behind`: it gets the events from its own position in
  * pieces, each after its client has taken the one before.
  *
- * A filter looks up the job of each event. This work stops after TURN_MS, and goes on in the next turn of the loop. */
+ * A filter looks up the job of each event. This work stops after TURN_MS, and resumes in the next turn of the loop. */
 #include "api/monitoring/events.h"
 
 #include <inttypes.h>
@@ -405,7 +405,7 @@ static void serve_group(struct events *events, struct group *group, struct state
     }
 }
 
-/* Serves the groups that this round has left, until the time is over. */
+/* Serves the groups that remain in this round, until the time limit. */
 static void serve_due(struct events *events, struct state_view *view)
 {
     for (struct group *group = events->groups; group != NULL; group = group->next) {
@@ -608,7 +608,7 @@ static void begin(struct api *api, const struct http_request *request, struct li
     begin_turn(events);
     bool has_view = view_begin(events, &view);
     if (has_view && group->filter.every_ms == 0)
-        serve(events, group, &view); /* before the new one joins: it would hear again what it has */
+        serve(events, group, &view); /* before the new one joins: it would get duplicate events */
     join(listener, group);
     bool is_begun = http_stream_begin(api->server, request->token, &head, &stream);
     if (is_begun)

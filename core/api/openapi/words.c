@@ -1,4 +1,4 @@
-/* What the description of the API takes from other tables of the code. */
+/* The values that the description of the API takes from other tables of the code. */
 #include <string.h>
 
 #include "api/jobs/explain.h"

@@ -59,7 +59,7 @@ static const char *next_executor(const struct api *api)
     return NULL;
 }
 
-/* Moves its checks to the lane, in their order, but only as many as the loop can go on with in one turn. */
+/* Moves its checks to the lane, in their order, but only as many as the loop can process in one turn. */
 static void take_waiting(struct api *api, struct check_lane *lane, const char *executor)
 {
     struct check **to = &lane->running, **at = &api->pending->checks.waiting, *check;

@@ -58,7 +58,7 @@ static enum status read_written(const struct operation *operation, struct state_
     return STATUS_OK;
 }
 
-/* The token of a new token, once and for nobody else. */
+/* Appends the secret of a new token. Only its creator sees it, once. */
 static void append_secret(const struct resource_edit *edit, struct buffer *body)
 {
     if (edit->secret[0] == '\0' || body->failed != STATUS_OK)
@@ -208,7 +208,7 @@ static bool refuse_with(struct resource_next *next, enum status ignored)
     return false;
 }
 
-/* GET shows a lock that nobody has put at version 0, and a client may send that ETag back. */
+/* GET shows a lock that was never stored with version 0, and a client may send that ETag back. */
 static bool replaces_implied(const struct resource_edit *edit)
 {
     return edit->type->get_implied != NULL && edit->action == RESOURCE_REPLACE && strcmp(edit->if_match, "\"0\"") == 0;

@@ -62,7 +62,7 @@ static void build_lock(struct resource_edit *edit, struct state_view *view, cons
                        struct buffer *command, struct resource_next *next)
 {
     (void)view;
-    /* Its jobs would go on with a shared lock, which others can take. */
+    /* Its jobs would continue with a shared lock, which others can take. */
     if (edit->action == RESOURCE_REMOVE && json_member_text(present->row.document, "tags").size > 0)
         edit->reviews |= REVIEW_UNUSED;
     if (edit->action != RESOURCE_REMOVE && !lock_document(edit->body, edit->name, &edit->written, &next->errors)) {

@@ -192,7 +192,7 @@ static bool exists_for(struct state_view *view, struct bytes document, const str
 {
     cJSON *team = NULL;
     struct scope own;
-    struct error ignored; /* a damaged team is shown to nobody with a scope */
+    struct error ignored; /* callers with a scope do not see a damaged team */
     (void)view;
     const bool exists = json_parse(document.data, document.size, &team, &ignored) == STATUS_OK &&
                         scope_read(team, &own) && scopes_are_nested(scope, &own);

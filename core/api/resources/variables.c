@@ -1,5 +1,5 @@
-/* The type of variables, which jobs name as ${var:NAME}, and their requests. Nobody gets to see the value of a secret
- * one; in requests "********" stands for it. */
+/* The type of variables, which jobs name as ${var:NAME}, and their requests. No answer shows the value of a secret one;
+ * in requests "********" stands for it. */
 #include "secrets/variable.h"
 
 #include <string.h>

@@ -46,7 +46,7 @@ struct known_typical {
     int64_t ms;
 };
 
-/* What the filters look at. */
+/* The fields of a run that the filters compare. */
 struct run_facts {
     enum run_status status;
     enum run_trigger trigger;

@@ -84,7 +84,7 @@ static void on_failure(struct follower *follower)
     struct followers *all = follower->all;
     uint64_t now = uv_now(all->api->config.loop);
     bool is_over = follower->reading.newest > follower->attempt;
-    if (is_over && !follower->is_only_attempt) { /* the node that ran it is lost: go on with the next attempt */
+    if (is_over && !follower->is_only_attempt) { /* the node that ran it is lost: continue with the next attempt */
         next_attempt(follower, 0);
     } else if (follower->failed_ms == 0) {
         follower->failed_ms = now;
@@ -125,7 +125,7 @@ static void on_piece(void *arg, uint64_t number, const struct outcome *outcome)
     while (follower != NULL && follower->number != number)
         follower = follower->next;
     if (follower == NULL || all->api->server == NULL)
-        return; /* the client has left */
+        return; /* the client has disconnected */
     struct reading *reading = &follower->reading;
     follower->is_asking = false;
     buffer_clear(&reading->out);

@@ -34,7 +34,7 @@ static void describe_open(struct reading *reading, const struct open_run *open)
 {
     reading->is_open = true;
     reading->newest = open->attempt;
-    /* What came with pings; no node has it. */
+    /* Output that came with pings; no node has it. */
     buffer_append(&reading->record, open->extras.reported.data, open->extras.reported.size);
     if (reading->attempt == 0)
         reading->attempt = open->attempt;

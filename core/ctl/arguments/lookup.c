@@ -52,7 +52,7 @@ const struct command *lookup_command(const struct command_set *set, const struct
 
 /* --- words that mean a command --- */
 
-/* What people call a command elsewhere. The first one that the group has counts. */
+/* Names that other tools use for a command. The first one that the group has counts. */
 static const struct command *find_meant(const struct command_set *set, const struct group *group, const char *word)
 {
     static const char *const pairs[][2] = {

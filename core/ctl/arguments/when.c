@@ -15,7 +15,7 @@ enum { DAY_S = 86400, WEEK_DAYS = 7, TEXT_MAX = 64, EPOCH_WEEKDAY = 4, LEAP_YEAR
 
 enum day_kind { DAY_NONE, DAY_EXACT, DAY_OF_WEEK, DAY_OF_YEAR };
 
-/* What a text says. */
+/* The parsed parts of a text. */
 struct written {
     enum day_kind kind;
     int64_t day; /* EXACT: since 1970-01-01 */

@@ -106,7 +106,7 @@ static const char *skip_dash(const char *text)
     return NULL;
 }
 
-/* What follows a day. A number may be a time or a last day, except in "2. Weihnachtstag". */
+/* True if the text after a day is its name. A number may be a time or a last day, except in "2. Weihnachtstag". */
 static bool is_name(const char *text)
 {
     const size_t gap = strspn(text, " \t,;:\"");

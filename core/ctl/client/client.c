@@ -357,8 +357,8 @@ static void response_begin(struct response *response)
     response->output_total = -1;
 }
 
-/* What the server says of the client's certificate, in OpenSSL's words and in ours; NULL: nothing. With TLS 1.3 the
- * client learns it after it has sent its request, which the server has not read. */
+/* The server's TLS alert about the client's certificate, in OpenSSL's words and in ours; NULL: nothing. With TLS 1.3
+ * the client learns it after it has sent its request, which the server has not read. */
 static const char *certificate_verdict(const struct client *client)
 {
     static const char unknown[] =
@@ -462,7 +462,7 @@ static bool may_try_next(const struct client *client, const struct request *requ
     }
 }
 
-/* What is wrong with the server's certificate, and what to do; `verdict` is from OpenSSL's verification. */
+/* Explains the problem of the server's certificate, and the fix; `verdict` is from OpenSSL's verification. */
 static enum status certificate_refused(const struct client *client, const struct server *server, long verdict,
                                        const char *why, struct error *err)
 {

@@ -47,7 +47,7 @@ static void put_first(cJSON *object, const char *name)
         cJSON_Delete(member);
 }
 
-/* What the change left; of something that was deleted, nothing. */
+/* Shows the values after the change; nothing for a deletion. */
 static void add_change_cell(struct table *table, const cJSON *entry)
 {
     cJSON *after = cJSON_GetObjectItemCaseSensitive(entry, "after");

@@ -19,7 +19,7 @@ static const char mask[] = "********";
 
 /* --- the value --- */
 
-/* Reads a line. Nobody sees what is typed for a secret. */
+/* Reads a line, without echo for a secret. */
 static bool ask_terminal(const char *name, bool is_secret, char line[READ_MAX + 1])
 {
     struct termios before, hidden;

@@ -27,7 +27,7 @@ static void on_resize(int number)
     has_new_size = 1; /* the signal also interrupts the wait */
 }
 
-/* If the terminal is gone, nobody sees what is missing. */
+/* Ignores errors: if the terminal is gone, lost output does not matter. */
 static void put(const char *text, size_t size)
 {
     while (size > 0) {

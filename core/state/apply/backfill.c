@@ -162,7 +162,7 @@ static enum status begin(struct apply *a, const struct backfill *command, uint64
     if (!status && (marks.flags & MARKS_IS_QUARANTINED) != 0)
         return apply_refuse(a, STATUS_CONFLICT);
     if (!status)
-        status = drop_continued(a, serial, &command->row); /* if it drops one, there is room */
+        status = drop_continued(a, serial, &command->row); /* if it drops one, the new one fits */
     if (!status)
         status = has_room(a, &fits);
     if (status || !fits)

@@ -307,7 +307,7 @@ static enum status load_job_by_id(struct apply *a, const struct id *id, struct j
     return status ? status : need_marks(a, job.serial, ret_marks);
 }
 
-/* What all runs of one TRIGGER have in common. */
+/* The data that all runs of one TRIGGER share. */
 struct triggering {
     const struct trigger_run *command;
     const struct job_spec *spec;

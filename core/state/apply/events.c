@@ -47,7 +47,7 @@ enum status remove_event(struct apply *a, const struct event_key *key)
     return status ? status : apply_delete(a, STATE_EVENTS, KEY_BYTES(*key));
 }
 
-/* --- what notifiers hear of --- */
+/* --- events for notifiers --- */
 
 static enum job_event kind_of_end(const struct run_end *end, uint32_t failures)
 {

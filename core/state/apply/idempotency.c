@@ -132,7 +132,7 @@ static enum status replay(struct apply *a, const struct idempotency *idempotency
     return STATUS_OK;
 }
 
-/* *ret: there is room for one more key. */
+/* *ret: one more key fits. */
 static enum status has_room(struct apply *a, const struct idempotency *idempotency, bool *ret)
 {
     uint8_t name[PRINCIPAL_KEY_MAX];

@@ -267,7 +267,7 @@ static enum status judge_turn(struct apply *a, const struct job_spec *spec, cons
     return status;
 }
 
-/* Who runs it, and which version. A replay brings both with it. */
+/* Sets the run's executor and version of the job. A replay brings both with it. */
 static void describe_run(const struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
                          struct open_run *run)
 {

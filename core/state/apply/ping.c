@@ -92,7 +92,7 @@ static void begin_attempt(const struct apply *a, const struct job_spec *spec, st
     run->next_attempt_ms = spec->timeout_ms > 0 ? a->now_ms + spec->timeout_ms : 0;
 }
 
-/* PING_START, PING_LOG: the run goes on. */
+/* PING_START, PING_LOG: the run stays open. */
 static enum status note(struct apply *a, const struct ping *ping, const struct job_spec *spec, struct open_run *run)
 {
     struct ping_text text = {.head = {.size = 0}};
@@ -177,7 +177,7 @@ static enum status end(struct apply *a, const struct ping *ping, struct job_tall
     run->started_ms = record.started_ms;
     open_run_add_attempt(run, &record);
     struct run_end ended = plain_end(a, status, REASON_NONE);
-    if (had_started) /* otherwise nobody knows when it began */
+    if (had_started) /* otherwise its start time is unknown */
         ended.duration_ms = a->wall_ms > record.started_ms ? a->wall_ms - record.started_ms : 0;
     struct ping_text text = {.head = {.size = 0}};
     enum status result = add_last_output(a, ping, run, &text, &ended);

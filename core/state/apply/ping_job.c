@@ -1,4 +1,4 @@
-/* What `ping` changes in the job itself: the key of its URL (PING_KEY), and the anchor of `ping.every`. */
+/* The changes that `ping` makes to the job itself: the key of its URL (PING_KEY), and the anchor of `ping.every`. */
 #include <string.h>
 
 #include "state/apply/apply_internal.h"

@@ -63,7 +63,7 @@ static enum status forget_event(struct apply *a, struct bytes bytes)
     return status || !id_is_zero(&event.round) ? status : apply_delete(a, STATE_EVENTS, bytes);
 }
 
-/* What belonged to runs that have just ended. */
+/* Deletes the state that belonged to the runs that have just ended. */
 static enum status forget_open_work(struct apply *a)
 {
     const struct bytes all = {NULL, 0};

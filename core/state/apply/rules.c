@@ -1,4 +1,4 @@
-/* What the rules of feature level 2 do with a job: counts, limits, and what follows from the end of a run. Jobs without
+/* Applies the rules of feature level 2 to a job: counts, limits, and the effects of the end of a run. Jobs without
  * rules pass through here without reading a row. */
 #include <string.h>
 
@@ -120,7 +120,7 @@ enum status disable_job(struct apply *a, struct job_spec *spec, struct job_marks
 
 /* --- the end of a run --- */
 
-/* Triggers, replays and backfills go on when a person disables the job. */
+/* Triggers, replays and backfills continue when a person disables the job. */
 static bool is_skipped_for(const struct apply *a, const struct open_run *run, enum reason reason)
 {
     bool was_tried = a->is_level_3 ? run->history_count > 0 : run->attempt > 0; /* not an attempt that was given back */

@@ -156,7 +156,7 @@ static bool is_under_way(const struct open_run *run)
     return run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING;
 }
 
-/* Runs that no node has end. One that another node is about to start is cancelled; one that runs goes on. */
+/* A run without a node ends. One that another node is about to start is cancelled; a running one continues. */
 static enum status stop_run(struct apply *a, const struct id *execution, const char *node, struct job_marks *marks)
 {
     struct open_run run;

@@ -87,7 +87,7 @@ static void write_identity(struct json_writer *w, const struct open_run *run, en
         json_member_int(w, "fencing_number", run->extras.fencing_number);
 }
 
-/* What the run was started for, if it has such a cause: the runs of `depends_on`, or the events of a message. */
+/* Writes the cause of the run, if it has one: the runs of `depends_on`, or the events of a message. */
 static void write_cause(struct json_writer *w, const struct run_extras *extras)
 {
     if (extras->parents.size > 0) {

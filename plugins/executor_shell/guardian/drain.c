@@ -137,7 +137,7 @@ static _Noreturn void drain_main(int socket, int cgroup)
     take_descriptors(socket, cgroup);
     (void)capabilities_clear();
     process_title_set("chronos-drain");
-    (void)signal(SIGCHLD, SIG_IGN); /* nobody waits for the copies */
+    (void)signal(SIGCHLD, SIG_IGN); /* the kernel reaps the copies */
     pipe_max = limit > 2 * RESERVED_FDS && limit < PIPES_MAX + RESERVED_FDS ? (size_t)limit - RESERVED_FDS : PIPES_MAX;
     is_open = true;
     watch_pipes();

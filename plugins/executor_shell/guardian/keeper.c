@@ -111,7 +111,7 @@ static _Noreturn void loop(const struct run_users *users)
 
 /* ---- Start ---- */
 
-/* Prepares signals for guardians: blocks them and ignores none, because jobs would inherit that. Nobody waits for
+/* Prepares signals for guardians: blocks them and ignores none, because jobs would inherit that. The kernel reaps
  * guardians. Handlers stay, because exec removes them: glibc needs its own for signal 33 to change the user in a
  * process with threads, and TSan has a thread. */
 static void reset_signals(void)

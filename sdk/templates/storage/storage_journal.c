@@ -228,7 +228,7 @@ struct file {
     uint64_t durable; /* as in the header */
 };
 
-/* What a transaction sees. */
+/* The data that a transaction sees. */
 struct version {
     struct file *file;
     uint64_t end; /* the next record begins here */
@@ -571,7 +571,7 @@ static int32_t read_header(struct store *store, FILE *in, struct chronos_error *
     return CHRONOS_OK;
 }
 
-/* What is not durable may be lost after a crash, and only that: never repair other damage silently. */
+/* A crash may lose only data that is not durable: never repair other damage silently. */
 static int32_t replay(struct store *store, struct chronos_error *err)
 {
     struct chronos_txn txn = {.store = store};

@@ -21,7 +21,7 @@ enum {
     TEXT_MAX = YAML_FILE_SIZE_MAX,
     NOTES_MAX = 8 << 20,
     TEXT_MODE = 0600,
-    ROUNDS_MAX = 100,      /* a script in $EDITOR could go on forever */
+    ROUNDS_MAX = 100,      /* a script in $EDITOR could loop forever */
     PARSE_NOTES_LINES = 2, /* above a text that is not valid YAML: lines that its message must count */
 };
 
@@ -385,7 +385,7 @@ static int edit(struct editing *editing)
     return keep(editing, EXIT_CODE_REFUSED);
 }
 
-/* Nobody should type a text that the server refuses from this token. */
+/* Checks the token's rights first, so that the user does not edit a text that the server will refuse. */
 static int check_rights(struct editing *editing)
 {
     struct buffer path;

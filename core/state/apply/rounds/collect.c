@@ -306,7 +306,7 @@ static enum status find_stopped(struct collection *c, uint64_t *ret)
 }
 
 /* A parent ends again, so its collected end is lost to the join. If a disabled job is the cause, the join is skipped,
- * and goes on collecting. */
+ * and keeps collecting. */
 static enum status skip_if_stopped(struct collection *c)
 {
     const struct step *arrived = &c->arrival->step;
