@@ -46,14 +46,27 @@ setting() { # name, default
     echo "${value:-$2}"
 }
 
-# The flags are those of the release build, so that ccache has most objects already.
+# Stands before the compiler, whose last argument is the source. No cache has a mutated file, and its program mostly runs for less time
+# than -O2 -g would take.
+write_launcher() {
+    cat >"$work/launcher" <<END
+#!/bin/sh
+for source; do :; done
+read -r first <"\$source"
+case \$first in *'/tolerate.h"') set -- "\$@" -O1 -g0 -Wno-error=maybe-uninitialized ;; esac
+exec $(command -v ccache) "\$@"
+END
+}
+
+# The flags are those of the release build, so that ccache has most objects already. Each mutant makes a library and a program anew:
+# so libraries only name their objects, programs have no debug information, and ninja does not look for new sources.
 copy_sources() { # folder
-    local launcher=
-    command -v ccache >/dev/null && launcher=-DCMAKE_C_COMPILER_LAUNCHER=ccache
     # shellcheck disable=SC2155 # an empty text is fine
     local -x CFLAGS=$(setting CMAKE_C_FLAGS "")
     mkdir "$1" && tar -C "$root" --exclude='./build*' --exclude=./.git -cf - . | tar -C "$1" -xf - &&
-        cmake -G Ninja -S "$1" -B "$1/build" -DCMAKE_BUILD_TYPE="$(setting CMAKE_BUILD_TYPE RelWithDebInfo)" $launcher
+        cmake -G Ninja -S "$1" -B "$1/build" -DCMAKE_BUILD_TYPE="$(setting CMAKE_BUILD_TYPE RelWithDebInfo)" \
+            -DCMAKE_C_COMPILER_LAUNCHER="sh;$work/launcher" -DCMAKE_SUPPRESS_REGENERATION=ON -DCMAKE_EXE_LINKER_FLAGS=-Wl,-S \
+            -DCMAKE_C_CREATE_STATIC_LIBRARY='rm -f <TARGET>;<CMAKE_AR> qcsT <TARGET> <OBJECTS>'
 }
 
 put_in() { # name; in the copy
@@ -139,6 +152,7 @@ for name in $chosen; do
     echo "$known" | grep -qxF -- "$name" || { echo "mutants.sh: there is no mutant $name; there are:" $known >&2; exit 2; }
 done
 for name in $chosen; do echo "$(head_of "$name" run | cut -d' ' -f1) $name"; done | sort | cut -d' ' -f2 >"$work/todo"
+write_launcher
 {
     for ((job = 0; job < jobs; job++)); do
         run_all "$job" &
