@@ -317,19 +317,20 @@ static void test_long_texts(void **state)
     char *text = malloc(SIZE + 1);
     (void)state;
     assert_non_null(text);
-    for (size_t i = 0; pieces[i] != NULL; i++)
+    for (size_t i = 0; pieces[i] != NULL; i++) {
+        size_t size = strlen(pieces[i]);
+        for (size_t at = 0; at < SIZE; at++)
+            text[at] = pieces[i][at % size];
+        text[SIZE] = '\0';
+        (void)secret_text_has_credentials(text);
         for (int form = SECRET_IN_URL; form <= SECRET_IN_CONTENT; form++) {
             struct buffer out;
-            size_t size = strlen(pieces[i]);
-            for (size_t at = 0; at < SIZE; at++)
-                text[at] = pieces[i][at % size];
-            text[SIZE] = '\0';
             buffer_init(&out, TEXT_MAX);
             (void)secret_text_mask(text, (enum secret_form)form, &out);
-            (void)secret_text_has_credentials(text);
             assert_int_equal(out.failed, STATUS_OK);
             buffer_deinit(&out);
         }
+    }
     free(text);
 }
 
