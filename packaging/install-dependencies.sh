@@ -41,7 +41,7 @@ apt_is_satisfied() {
     libllhttp-dev*) [ -z "${LLHTTP_SOURCES:-}" ] || return 0 ;;
     user-mode-linux) [ "$(uname -m)" = x86_64 ] || return 0 ;; # Debian has it for x86 only
     # These may come from elsewhere; Debian's npm would replace a newer nodejs.
-    python3-venv) python3 -c 'import ensurepip' 2>/dev/null && return 0 ;;
+    python3-venv) /usr/bin/python3 -c 'import ensurepip' 2>/dev/null && return 0 ;;
     maven) command -v mvn >/dev/null && return 0 ;;
     default-jre-headless) command -v java >/dev/null && return 0 ;;
     npm) command -v npm >/dev/null && return 0 ;;

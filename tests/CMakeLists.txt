@@ -1,3 +1,7 @@
+# The Python of the distribution is compiled with profiles, and starts without the wrapper of a version manager.
+set(Python3_ROOT_DIR /usr)
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+
 # Unit tests: one folder for each module, built with that module.
 foreach(module ${modules})
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${module}/CMakeLists.txt)
@@ -25,15 +29,15 @@ endif()
 add_subdirectory(web)
 # Finds limits without a test, dead links, and messages that name unknown fields.
 add_test(NAME lint.limits COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/lib/limits_check.sh ${PROJECT_SOURCE_DIR})
-add_test(NAME lint.links COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/links_check.py ${PROJECT_SOURCE_DIR})
-add_test(NAME lint.site COMMAND python3 -B ${PROJECT_SOURCE_DIR}/packaging/site/build.py ${PROJECT_BINARY_DIR}/site)
-add_test(NAME lint.messages COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/messages_check.py ${PROJECT_SOURCE_DIR})
-add_test(NAME lint.modules COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/modules_check.py ${PROJECT_SOURCE_DIR})
+add_test(NAME lint.links COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/links_check.py ${PROJECT_SOURCE_DIR})
+add_test(NAME lint.site COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/packaging/site/build.py ${PROJECT_BINARY_DIR}/site)
+add_test(NAME lint.messages COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/messages_check.py ${PROJECT_SOURCE_DIR})
+add_test(NAME lint.modules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/modules_check.py ${PROJECT_SOURCE_DIR})
 if(CMAKE_SIZEOF_VOID_P EQUAL 8) # as the baseline
   foreach(gate check languages test_gates)
-    add_test(NAME abi.${gate} COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/abi/gates/${gate}.py ${PROJECT_SOURCE_DIR})
+    add_test(NAME abi.${gate} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/abi/gates/${gate}.py ${PROJECT_SOURCE_DIR})
   endforeach()
 endif()
 if(TARGET chronos_api)
-  add_test(NAME lint.api_calls COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/api_calls_check.py ${CMAKE_NM} "$<TARGET_OBJECTS:chronos_api>")
+  add_test(NAME lint.api_calls COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/api_calls_check.py ${CMAKE_NM} "$<TARGET_OBJECTS:chronos_api>")
 endif()

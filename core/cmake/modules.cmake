@@ -7,6 +7,10 @@ function(chronos_module name)
   add_library(chronos_${name} STATIC ${sources} ${arg_GENERATED})
   target_include_directories(chronos_${name} PUBLIC ${PROJECT_SOURCE_DIR}/core)
   target_link_libraries(chronos_${name} PRIVATE chronos_flags PUBLIC ${arg_USES})
+  # The tests spend little time in these large modules, and sanitized code compiles in a third of the time without optimisation.
+  if(CHRONOS_SANITIZE AND name MATCHES "^(api|backup|config|ctl|history|job|membership|oidc)$")
+    target_compile_options(chronos_${name} PRIVATE -O0)
+  endif()
 endfunction()
 
 # chronos_plugin(<name> SOURCES <file>... [USES <library>...])

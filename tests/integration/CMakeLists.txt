@@ -1,5 +1,4 @@
 # Tests of the real daemon from a client's view; the environment selects the storage backend.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # chronos_integration_test(<name> [ONCE] [RELEASE] [BUILDS] [TIMEOUT s]). ONCE: the test does not depend on the storage backend. RELEASE: it
 # is not for sanitized builds. BUILDS: it compiles on all processors, and "quick" omits it. Tests that may take longest start first.

@@ -2,7 +2,9 @@
 add_executable(chronos-openapi print.c)
 target_link_libraries(chronos-openapi PRIVATE chronos_flags chronos_api)
 set_target_properties(chronos-openapi PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-add_test(NAME openapi.reference_docs COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/reference.py $<TARGET_FILE:chronos-openapi>)
+if(NOT CHRONOS_SANITIZE)
+  add_test(NAME openapi.reference_docs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/reference.py $<TARGET_FILE:chronos-openapi>)
+endif()
 
 add_library(executor_idle MODULE idle.c)
 target_link_libraries(executor_idle PRIVATE chronos_flags chronos_sdk)

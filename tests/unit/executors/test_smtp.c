@@ -46,7 +46,7 @@ static void start_server(struct world *w, const char *mode)
     if (w->server == 0) {
         (void)dup2(out[1], STDOUT_FILENO);
         (void)close(out[0]);
-        (void)execl("/usr/bin/python3", "python3", SERVER, w->folder, mode,
+        (void)execl("/usr/bin/python3", "/usr/bin/python3", SERVER, w->folder, mode,
                     (char *)NULL); /* it has the module of Debian */
         _exit(127);
     }
