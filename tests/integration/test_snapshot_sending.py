@@ -9,14 +9,17 @@ from members import QUIET, Cluster, Member, write
 from test_snapshots import take
 
 FILLER = "x" * 130000
+FILL_BYTES = (256 + 64 + 8) << 20  # what stays, the first file, and a margin for the batch with which that file ends
 
 
 def fill(node):
-    """Writes so much log, by editing a few jobs, that a snapshot cuts the first file of 64 MiB: 256 MiB stay."""
+    """Writes so much log, by editing a few jobs, that a snapshot cuts the first file of 64 MiB: 256 MiB stay. The entry of an edit
+    has the whole job, however small the change."""
     def edit(number):
         job = node.create(name=f"big-{number}", **QUIET)
-        for i in range(400_000_000 // len(FILLER) // 8):
-            answer = node.patch(f"/api/v1/jobs/{job['id']}", {"config": {"command": f": {i} {FILLER}"}})
+        for i in range(FILL_BYTES // len(FILLER) // 8):
+            change = {"description": str(i)} if i else {"config": {"command": f": {FILLER}"}}
+            answer = node.patch(f"/api/v1/jobs/{job['id']}", change)
             assert answer.status == 200, answer
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         list(pool.map(edit, range(8)))
