@@ -120,7 +120,7 @@ class Document:
 def load(program):
     """The document as the program chronos-openapi prints it; None: it is not built, or not from the present sources."""
     sources = Path(__file__).resolve().parents[2] / "core" / "api"
-    if not program.exists() or program.stat().st_mtime < max(source.stat().st_mtime for source in sources.iterdir()):
+    if not program.exists() or program.stat().st_mtime < max(source.stat().st_mtime for source in sources.rglob("*")):
         return None
     return Document(json.loads(subprocess.run([program], capture_output=True, check=True).stdout))
 
