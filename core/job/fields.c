@@ -238,7 +238,7 @@ bool job_field_is_in(const struct job_field *field, const char *parent)
 const struct job_field *job_field_find(const char *parent, const char *name)
 {
     const struct job_field *field = job_fields, *end = job_fields + job_field_count;
-    while (field < end && (strcmp(field->name, name) != 0 || !job_field_is_in(field, parent)))
+    while (field < end && (!field_name_equals(field->name, name) || !job_field_is_in(field, parent)))
         field++;
     assert(field < end);
     return field;

@@ -14,7 +14,7 @@ const cJSON *field_get(const struct fields *fields, const char *key)
 {
     const cJSON *value;
     cJSON_ArrayForEach(value, fields->object)
-        if (value->string != NULL && strcmp(value->string, key) == 0)
+        if (value->string != NULL && field_name_equals(value->string, key))
             return cJSON_IsNull(value) ? NULL : value;
     return NULL;
 }
@@ -202,7 +202,7 @@ uint32_t field_choice(const struct fields *fields, const char *key, uint32_t fal
 static bool is_among(const char *word, const char *const *words)
 {
     for (; *words != NULL; words++)
-        if (strcmp(word, *words) == 0)
+        if (field_name_equals(word, *words))
             return true;
     return false;
 }
