@@ -2,7 +2,7 @@
 # Installs the dependencies, builds, and runs every test; the last line is "N passed, N failed".
 #
 #   sh tests/run.sh           everything, as CI does
-#   sh tests/run.sh quick     only the release build, without the minutes of fault and upgrade tests
+#   sh tests/run.sh quick     the release build: unit tests, linters and the basic integration tests
 #   sh tests/run.sh long      the release build: ten minutes each of the laws, from a random seed, and of the simulator; five of disasters;
 #                             heavy peers, such as Keycloak; and some hours of other platforms
 #
@@ -130,7 +130,8 @@ fi
 begin release-build check "release build" build_release
 end release-build
 if [ "$mode" = quick ]; then
-    suite build -j $((4 * jobs)) -LE "faults|slow"
+    suite build -j $((4 * jobs)) \
+        -R '^(unit|lint|abi|conformance|openapi)\.|^(sim|power)\.kept|^sim\.mutants_apply|^integration\.(runs|edits|resources|chronosctl|notifications)\.lmdb'
     check "quickstart" sh packaging/quickstart.sh --check
     finish
 fi
