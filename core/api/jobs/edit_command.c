@@ -1,14 +1,17 @@
-/* Builds one log command from the current job. edit_run.c builds the commands for runs.
+/* Builds one log command from the current job or run.
  *
  * A command is a compare-and-set: apply refuses it if another edit or a decision of the scheduler came first, and the
  * driver builds it again. An edit that moves the job's mark includes the slots that are still due under the old
  * version. */
-#include "api/jobs/edit_command.h"
+#include "api/jobs/edit.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "api/jobs/audit.h"
+#include "api/jobs/current.h"
 #include "api/jobs/finished.h"
+#include "api/jobs/replay.h"
 #include "api/request/job_rights.h"
 #include "api/request/job_scope.h"
 #include "api/request/operation.h"
@@ -19,25 +22,28 @@
 #include "job/document.h"
 #include "job/field_errors.h"
 #include "job/links.h"
+#include "job/overrides.h"
 #include "job/patch.h"
 #include "job/ping.h"
+#include "job/variables.h"
 #include "job/version.h"
 #include "state/level.h"
 #include "state/rows/members.h"
 
 /* --- results: each returns false, which callers pass on --- */
 
-bool edit_refuse(struct edit_next *next, bool is_final)
+/* `next->refusal.err` has the reason. */
+static bool refuse(struct edit_next *next, bool is_final)
 {
     next->step = EDIT_REFUSE;
     next->refusal.is_final = is_final;
     return false;
 }
 
-bool edit_fail(struct edit_next *next, enum status code, const char *message)
+static bool fail(struct edit_next *next, enum status code, const char *message)
 {
     (void)error_set(&next->refusal.err, code, "%s", message); /* the next line passes the error on */
-    return edit_refuse(next, true);
+    return refuse(next, true);
 }
 
 /* The refusal of a new job is final, because it does not depend on this node's state, unless the job was created
@@ -48,7 +54,7 @@ static void set_document_refusal(const struct edit *edit, bool is_new, enum stat
     ret->is_final = is_new && !edit->has_key && !ret->errors.is_of_state;
 }
 
-bool edit_refuse_document(const struct edit *edit, bool is_new, enum status code, struct edit_next *next)
+static bool refuse_document(const struct edit *edit, bool is_new, enum status code, struct edit_next *next)
 {
     next->step = EDIT_REFUSE;
     set_document_refusal(edit, is_new, code, &next->refusal);
@@ -57,12 +63,12 @@ bool edit_refuse_document(const struct edit *edit, bool is_new, enum status code
 
 /* --- the current job --- */
 
-const struct state *edit_state(const struct edit *edit)
+static const struct state *state_of(const struct edit *edit)
 {
     return cluster_state(edit->api->config.cluster);
 }
 
-struct bytes edit_reference(const struct edit *edit)
+static struct bytes reference_of(const struct edit *edit)
 {
     return (struct bytes){edit->job_text, strlen(edit->job_text)};
 }
@@ -81,25 +87,25 @@ static bool changes_job(enum edit_kind kind)
     return kind != EDIT_TRIGGER && kind != EDIT_REPLAY && kind != EDIT_CANCEL;
 }
 
-bool edit_read_present(struct edit *edit, struct job_current *ret, struct edit_next *next)
+/* True: close it with job_current_deinit. */
+static bool read_present(struct edit *edit, struct job_current *ret, struct edit_next *next)
 {
     /* These leave the document unchanged. */
     bool is_switch = edit->kind == EDIT_ENABLE || edit->kind == EDIT_DISABLE || edit->kind == EDIT_RENEW;
     if (is_switch)
         buffer_clear(&edit->written.document);
-    if (job_current_read(edit_state(edit), edit_reference(edit), edit->if_match,
-                         is_switch ? &edit->written.document : NULL, ret, &next->refusal.err) != STATUS_OK)
-        return edit_refuse(next, false);
+    if (job_current_read(state_of(edit), reference_of(edit), edit->if_match, is_switch ? &edit->written.document : NULL,
+                         ret, &next->refusal.err) != STATUS_OK)
+        return refuse(next, false);
     if (!scope_has_document(&edit->caller->scope, ret->document)) {
         job_current_deinit(ret);
-        (void)job_missing(edit_reference(edit), &next->refusal.err); /* the next line passes the error on */
-        return edit_refuse(next, false);
+        (void)job_missing(reference_of(edit), &next->refusal.err); /* the next line passes the error on */
+        return refuse(next, false);
     }
     if (strcmp(ret->spec.name, BACKUP_JOB) == 0 && changes_job(edit->kind)) {
         job_current_deinit(ret);
-        return edit_fail(
-            next, STATUS_CONFLICT,
-            "the leader keeps this job as `backup` in its configuration says; change it there, on all nodes");
+        return fail(next, STATUS_CONFLICT,
+                    "the leader keeps this job as `backup` in its configuration says; change it there, on all nodes");
     }
     edit->job = ret->id;
     edit->written.enabled = edit->kind == EDIT_ENABLE;
@@ -119,17 +125,18 @@ static bool find_due(const struct edit *edit, uint64_t serial, struct decision *
     if (status == STATUS_OK || status == STATUS_NOT_FOUND) /* unknown to this scheduler: apply decides */
         return true;
     if (status != STATUS_BUSY)
-        return edit_fail(next, status, "out of memory");
+        return fail(next, status, "out of memory");
     cluster_status_get(config->cluster, &cluster);
     if (cluster.disk == DISK_CRITICAL) /* the decision cannot be applied: say why */
-        return edit_fail(next, STATUS_DISK_FULL, "the disk is full; free some space and try again");
+        return fail(next, STATUS_DISK_FULL, "the disk is full; free some space and try again");
     next->step = EDIT_WAIT;
     return false;
 }
 
 /* --- the executor's own check --- */
 
-bool edit_is_agreed(const struct edit *edit, const struct job_current *present)
+/* True if the executor has accepted the config that this edit makes of `present` (NULL: a new job). */
+static bool is_agreed(const struct edit *edit, const struct job_current *present)
 {
     if (present == NULL)
         return edit->check.agreed;
@@ -157,12 +164,14 @@ bool edit_take_check(struct edit *edit, enum status status, const struct error *
     return false;
 }
 
-bool edit_ask_executor(struct edit *edit, const struct job_current *present, const struct plugin_component *executor,
-                       struct plugin_params *params, struct edit_next *next)
+/* Asks an executor at once if it promises fast checks. True: it accepts, or has accepted before. Takes `params` if it
+ * must be asked on the thread pool. */
+static bool ask_executor(struct edit *edit, const struct job_current *present, const struct plugin_component *executor,
+                         struct plugin_params *params, struct edit_next *next)
 {
     const struct runner *runner = edit->api->config.runner;
     struct error err;
-    if (executor == NULL || edit_is_agreed(edit, present)) /* NULL: it reports by ping */
+    if (executor == NULL || is_agreed(edit, present)) /* NULL: it reports by ping */
         return true;
     next->is_asked_again = edit->check.agreed;
     edit->check.agreed = executor->ops.executor.validate == NULL;
@@ -196,7 +205,7 @@ static struct job_defaults defaults_of(const struct edit *edit)
                                  .job = &edit->job,
                                  .scope = &edit->caller->scope,
                                  .is_dry_run = edit->dry_run,
-                                 .state = edit_state(edit)};
+                                 .state = state_of(edit)};
 }
 
 static void keep_warnings(struct edit *edit, struct job_document *job)
@@ -225,7 +234,7 @@ static bool parse_document(struct edit *edit, cJSON *input, const cJSON *stored,
         return true;
     }
     if (!edit->long_depends.is_wanted)
-        return edit_refuse_document(edit, stored == NULL, code, next);
+        return refuse_document(edit, stored == NULL, code, next);
     next->step = EDIT_READ_DEPENDS;
     return false;
 }
@@ -236,7 +245,7 @@ static bool check_rights(const struct edit *edit, const struct job_document *job
 {
     return job_rights_check(edit->api, edit->caller, buffer_bytes(&job->text), stored, &next->refusal.err) ==
                STATUS_OK ||
-           edit_refuse(next, stored == NULL);
+           refuse(next, stored == NULL);
 }
 
 static bool has_new_schedule(const struct job_spec *before, const struct job_spec *after)
@@ -267,7 +276,7 @@ static bool check_team(struct edit *edit, const struct job_current *present, con
         return false;
     }
     if (status != STATUS_OK)
-        return edit_refuse(next, false);
+        return refuse(next, false);
     if (present != NULL && present->spec.rules.ping_grace_ms > 0 && job->spec.rules.ping_grace_ms > 0)
         ping_warn_of_move(&edit->api->indexes.teams, present->document, team, &edit->warnings);
     if (present != NULL)
@@ -275,7 +284,7 @@ static bool check_team(struct edit *edit, const struct job_current *present, con
     if (!is_new || edit->dry_run)
         return true;
     return team_census_reserve(edit->api->indexes.team_census, &edit->job, team, &edit->reservation) == STATUS_OK ||
-           edit_fail(next, STATUS_NO_MEMORY, "out of memory");
+           fail(next, STATUS_NO_MEMORY, "out of memory");
 }
 
 static enum status set_exists(const struct edit *edit, struct error *err)
@@ -297,7 +306,7 @@ static bool check_name_free(const struct edit *edit, const struct id *own, struc
     struct error *err = &next->refusal.err;
     struct state_view view;
     struct id other;
-    enum status status = state_view_begin(edit_state(edit), &view, err);
+    enum status status = state_view_begin(state_of(edit), &view, err);
     if (status == STATUS_OK) {
         status = state_find_job(&view, edit->name, strlen(edit->name), &other, err);
         state_view_end(&view);
@@ -306,7 +315,7 @@ static bool check_name_free(const struct edit *edit, const struct id *own, struc
         return true;
     if (status == STATUS_OK)
         (void)set_name_taken(edit, err); /* the next line passes the error on */
-    return edit_refuse(next, false);
+    return refuse(next, false);
 }
 
 /* Checks the path of a PUT that creates a job: the job must not exist, and its document must have this name. */
@@ -317,10 +326,10 @@ static bool check_path(const struct edit *edit, struct edit_next *next)
     struct state_view view;
     struct id ignored;
     enum status status = name == NULL || scalar_make_text(name) /* a name such as 2024, which is a number in JSON */
-                             ? state_view_begin(edit_state(edit), &view, err)
+                             ? state_view_begin(state_of(edit), &view, err)
                              : error_set(err, STATUS_NO_MEMORY, "out of memory");
     if (status == STATUS_OK) {
-        status = job_lookup(&view, edit_reference(edit), &ignored, err);
+        status = job_lookup(&view, reference_of(edit), &ignored, err);
         state_view_end(&view);
     }
     if (status == STATUS_OK)
@@ -330,7 +339,7 @@ static bool check_path(const struct edit *edit, struct edit_next *next)
                               edit->job_text); /* passed on below */
     else if (status == STATUS_NOT_FOUND)
         return true;
-    return edit_refuse(next, false);
+    return refuse(next, false);
 }
 
 static bool depends_differ(const struct edit *edit, const struct job_current *present)
@@ -357,7 +366,8 @@ static void preview(struct edit *edit, struct job_current *present, const struct
     present->document = NULL;
 }
 
-struct job_change edit_change(const struct edit *edit, const char *name)
+/* `name`: of the job. */
+static struct job_change change_of(const struct edit *edit, const char *name)
 {
     static const char *const actions[] = {
         [EDIT_CREATE] = "job.create",       [EDIT_PUT] = "job.update",           [EDIT_PATCH] = "job.update",
@@ -368,7 +378,8 @@ struct job_change edit_change(const struct edit *edit, const char *name)
     return (struct job_change){edit->api, actions[edit->kind], &edit->job, name};
 }
 
-void edit_propose(const struct edit *edit, struct buffer *command, struct edit_next *next)
+/* Proposes the command in api_scratch, with its idempotency key. */
+static void propose(const struct edit *edit, struct buffer *command, struct edit_next *next)
 {
     if (edit->has_key)
         command_add_idempotency(command, &edit->key);
@@ -386,7 +397,7 @@ void edit_propose(const struct edit *edit, struct buffer *command, struct edit_n
     if (failed == STATUS_OK)
         failed = edit->depends.failed;
     if (failed != STATUS_OK) {
-        (void)edit_fail(next, failed, "the change does not fit into memory"); /* always returns false */
+        (void)fail(next, failed, "the change does not fit into memory"); /* always returns false */
         return;
     }
     next->step = EDIT_PROPOSE;
@@ -429,11 +440,11 @@ static void propose_put(struct edit *edit, const struct job_put *put, const stru
     struct buffer *command = api_scratch(edit->api, ENTRY_SIZE_MAX);
     keep_written(edit, put->document, put->spec.enabled, present != NULL ? present->row.created_ms : edit->now_ms);
     job_put_encode(put, command);
-    const struct job_change change = edit_change(edit, put->spec.name);
+    const struct job_change change = change_of(edit, put->spec.name);
     const struct job_after after = {put->document, put->spec.enabled, buffer_bytes(&edit->depends)};
     edit->is_shown = present == NULL && job_audit_shows_document(edit->api, &after);
     next->audit = edit->is_shown ? job_audit_shown(&change) : job_audit_document(&change, present, &after);
-    edit_propose(edit, command, next);
+    propose(edit, command, next);
 }
 
 /* For a POST, or a PUT with If-None-Match: *. */
@@ -444,7 +455,7 @@ static void build_create(struct edit *edit, struct edit_next *next)
     if ((edit->job_text[0] != '\0' && !check_path(edit, next)) || !parse_document(edit, edit->body, NULL, &job, next))
         return;
     bool agreed = check_rights(edit, &job, NULL, next) && check_team(edit, NULL, &job, next) &&
-                  edit_ask_executor(edit, NULL, job.executor, &job.params, next);
+                  ask_executor(edit, NULL, job.executor, &job.params, next);
     if (agreed && edit->dry_run) {
         if (check_name_free(edit, NULL, next))
             preview(edit, NULL, &job, next);
@@ -503,7 +514,7 @@ static void build_put(struct edit *edit, struct edit_next *next)
     const struct plugin_registry *registry = edit->api->config.registry;
     struct job_current present;
     struct job_document job;
-    if (!edit_read_present(edit, &present, next))
+    if (!read_present(edit, &present, next))
         return;
     cJSON *depends = present.depends.size > 0 ? depends_list(NULL, buffer_bytes(&present.depends)) : NULL;
     const struct patched_job patched = {present.document, depends, present.spec.executor, present.row.enabled};
@@ -520,7 +531,7 @@ static void build_put(struct edit *edit, struct edit_next *next)
         else if (field_get(&(struct fields){.object = input}, "enabled") == NULL)
             job_finished_keep(&present, moves_slots(&present.spec, &job.spec), &job, &edit->warnings);
         bool agreed = check_rights(edit, &job, present.document, next) && check_team(edit, &present, &job, next) &&
-                      edit_ask_executor(edit, &present, job.executor, &job.params, next);
+                      ask_executor(edit, &present, job.executor, &job.params, next);
         if (agreed && !edit->dry_run)
             build_new_version(edit, &present, &job, next);
         else if (agreed && check_name_free(edit, &edit->job, next))
@@ -540,9 +551,9 @@ static void build_rollback(struct edit *edit, struct edit_next *next)
     struct id job;
     cJSON_Delete(edit->body); /* {}, if the request had one */
     edit->body = NULL;
-    enum status status = state_view_begin(edit_state(edit), &view, err);
+    enum status status = state_view_begin(state_of(edit), &view, err);
     if (status == STATUS_OK) {
-        status = job_lookup(&view, edit_reference(edit), &job, err);
+        status = job_lookup(&view, reference_of(edit), &job, err);
         if (status == STATUS_OK)
             status = job_version_get(&view, &job, edit->old_version, &row, err);
         if (status == STATUS_OK)
@@ -552,14 +563,21 @@ static void build_rollback(struct edit *edit, struct edit_next *next)
     if (status == STATUS_OK)
         build_put(edit, next);
     else
-        (void)edit_refuse(next, false); /* always returns false */
+        (void)refuse(next, false); /* always returns false */
 }
 
 /* --- delete, enable, disable --- */
 
-bool edit_is_scoped(const struct edit *edit)
+/* A newer version may be outside of the caller's scope. */
+static bool is_scoped(const struct edit *edit)
 {
     return !scope_is_all(&edit->caller->scope);
+}
+
+/* A newer version may have an option for administrators, or have lost one. */
+static bool runs_own_config(const struct edit *edit)
+{
+    return edit->caller->role != ROLE_ADMINISTRATOR && (edit->overrides.size > 0 || edit->kind == EDIT_REPLAY);
 }
 
 /* A name may belong to another job in newer entries; an id never changes its job. */
@@ -573,23 +591,22 @@ static void build_delete(struct edit *edit, struct edit_next *next)
 {
     struct job_current present;
     struct decision decision;
-    if (!edit_read_present(edit, &present, next))
+    if (!read_present(edit, &present, next))
         return;
-    if (depends_check_none(edit_state(edit), present.row.serial, &edit->caller->scope, &next->refusal.err) !=
-        STATUS_OK) {
+    if (depends_check_none(state_of(edit), present.row.serial, &edit->caller->scope, &next->refusal.err) != STATUS_OK) {
         job_current_deinit(&present);
-        (void)edit_refuse(next, false); /* always returns false */
+        (void)refuse(next, false); /* always returns false */
         return;
     }
-    bool of_this_version = edit->if_match[0] != '\0' || is_by_name(edit) || edit_is_scoped(edit);
+    bool of_this_version = edit->if_match[0] != '\0' || is_by_name(edit) || is_scoped(edit);
     struct job_delete delete = {
         .expected_version = of_this_version ? present.row.version : 0, .cancel_running = edit->cancel, .id = edit->job};
     if (find_due(edit, present.row.serial, &decision, &delete.due, next)) {
         struct buffer *command = api_scratch(edit->api, ENTRY_SIZE_MAX);
         job_delete_encode(&delete, command);
-        const struct job_change change = edit_change(edit, present.spec.name);
+        const struct job_change change = change_of(edit, present.spec.name);
         next->audit = job_audit_document(&change, &present, NULL);
-        edit_propose(edit, command, next);
+        propose(edit, command, next);
     }
     job_current_deinit(&present);
 }
@@ -598,7 +615,7 @@ static void build_enable(struct edit *edit, struct edit_next *next)
 {
     struct job_current present;
     struct decision decision;
-    if (!edit_read_present(edit, &present, next))
+    if (!read_present(edit, &present, next))
         return;
     struct job_enable enable = {.expected_version = present.row.version, /* for the answer */
                                 .enabled = edit->kind == EDIT_ENABLE,
@@ -607,9 +624,9 @@ static void build_enable(struct edit *edit, struct edit_next *next)
     if (enable.enabled || find_due(edit, present.row.serial, &decision, &enable.due, next)) {
         struct buffer *command = api_scratch(edit->api, ENTRY_SIZE_MAX);
         job_enable_encode(&enable, command);
-        const struct job_change change = edit_change(edit, present.spec.name);
+        const struct job_change change = change_of(edit, present.spec.name);
         next->audit = job_audit_switch(&change, present.row.enabled, enable.enabled);
-        edit_propose(edit, command, next);
+        propose(edit, command, next);
     }
     job_current_deinit(&present);
 }
@@ -618,25 +635,25 @@ static void propose_renewal(struct edit *edit, const struct job_current *present
 {
     struct ping_key renewal = {.serial = present->row.serial, .expected_version = present->row.version};
     struct buffer *command = api_scratch(edit->api, ENTRY_SIZE_MAX);
-    const struct job_change change = edit_change(edit, present->spec.name);
+    const struct job_change change = change_of(edit, present->spec.name);
     ping_key_make(renewal.key);
     ping_key_encode(&renewal, command);
     edit->written.enabled = present->row.enabled;
     next->audit = job_audit_shown(&change); /* the keys are secrets */
-    edit_propose(edit, command, next);
+    propose(edit, command, next);
 }
 
 static void build_renew(struct edit *edit, struct edit_next *next)
 {
     const struct cluster *cluster = edit->api->config.cluster;
     struct job_current present;
-    if (!edit_read_present(edit, &present, next))
+    if (!read_present(edit, &present, next))
         return;
     if (present.spec.rules.ping_grace_ms == 0) {
         (void)error_set(&next->refusal.err, STATUS_CONFLICT, "the job has no ping_url, because it has no \"ping\"");
-        (void)edit_refuse(next, false); /* always returns false */
+        (void)refuse(next, false); /* always returns false */
     } else if (cluster_feature_level_agreed(cluster) < 3) {
-        (void)edit_fail(next, STATUS_INVALID, "renewing a ping_url " JOB_NEEDS_LEVEL_3); /* always returns false */
+        (void)fail(next, STATUS_INVALID, "renewing a ping_url " JOB_NEEDS_LEVEL_3); /* always returns false */
     } else if (cluster_feature_level(cluster) < 3) {
         next->step = EDIT_WAIT;
     } else {
@@ -645,28 +662,206 @@ static void build_renew(struct edit *edit, struct edit_next *next)
     job_current_deinit(&present);
 }
 
+/* --- trigger, cancel --- */
+
+/* Checks the overrides and stores them for the run. */
+static bool check_overrides(struct edit *edit, const struct job_current *present, struct edit_next *next)
+{
+    const struct api_config *config = &edit->api->config;
+    const struct plugin_component *executor =
+        plugin_find(config->registry, CHRONOS_KIND_EXECUTOR, present->spec.executor);
+    cJSON *overrides = cJSON_GetObjectItemCaseSensitive(edit->body, "config");
+    const cJSON *present_config = cJSON_GetObjectItemCaseSensitive(present->document, "config");
+    struct plugin_params params;
+    if (edit->overrides.size == 0)
+        return true;
+    if (job_rights_check_overrides(edit->caller, executor, present_config, overrides, &next->refusal.err) !=
+            STATUS_OK ||
+        team_check_author(edit->api, &edit->caller->scope, present->document, &next->refusal.err) != STATUS_OK)
+        return refuse(next, false);
+    if (executor == NULL || is_agreed(edit, present)) /* without it, the run waits for a node with this executor */
+        return true;
+    enum status status = job_overrides_check(executor, cluster_feature_level_agreed(config->cluster), present_config,
+                                             overrides, &params, &next->refusal.errors);
+    if (status != STATUS_OK)
+        return refuse_document(edit, false, status, next);
+    if (!variables_check_run(state_of(edit), &edit->caller->scope, present->document, &params, &next->refusal.errors)) {
+        plugin_params_deinit(&params);
+        return refuse_document(edit, false, STATUS_INVALID, next);
+    }
+    buffer_clear(&edit->overrides);
+    json_print(&edit->overrides, overrides);
+    memcpy(edit->name, present->spec.name, sizeof edit->name);
+    bool agreed = edit->overrides.failed == STATUS_OK ? ask_executor(edit, present, executor, &params, next)
+                                                      : fail(next, STATUS_NO_MEMORY, "out of memory");
+    plugin_params_deinit(&params); /* frees parameters that were not taken */
+    return agreed;
+}
+
+static struct audit_entry describe_run(const struct edit *edit, const char *job_name, const char *executor)
+{
+    const struct job_change change = change_of(edit, job_name);
+    return job_audit_run(&change, &edit->execution,
+                         &(struct run_request){.executor = executor,
+                                               .overrides = buffer_bytes(&edit->overrides),
+                                               .replay_of = edit->kind == EDIT_REPLAY ? &edit->old_run : NULL,
+                                               .force = edit->force,
+                                               .no_dependents = edit->no_dependents});
+}
+
+/* One run for each node, or one that waits for the first node. */
+static void name_homes(struct edit *edit, uint64_t serial, struct trigger_run *trigger)
+{
+    struct scheduler *scheduler = edit->api->config.scheduler;
+    struct placement_node nodes[COMMAND_NODES_MAX] = {{.name = ""}};
+    uint32_t count = scheduler_homes(scheduler, serial, nodes);
+    trigger->home_count = edit->execution_count = count > 0 ? count : 1;
+    for (uint32_t i = 0; i < trigger->home_count; i++) {
+        edit->executions[i] = i == 0 ? edit->execution : scheduler_new_id(scheduler, edit->now_ms);
+        trigger->homes[i].execution = edit->executions[i];
+        memcpy(trigger->homes[i].node, nodes[i].name, sizeof trigger->homes[i].node);
+    }
+}
+
+static void build_trigger(struct edit *edit, struct edit_next *next)
+{
+    struct scheduler *scheduler = edit->api->config.scheduler;
+    struct job_current present;
+    if (!read_present(edit, &present, next))
+        return;
+    if (present.row.disabled_reason == DISABLED_QUARANTINED) {
+        (void)fail(next, STATUS_CONFLICT,
+                   "the job is quarantined, because its runs crashed their executor; enable it "
+                   "to try again"); /* always false */
+    } else if (check_overrides(edit, &present, next)) {
+        edit->execution = scheduler_new_id(scheduler, edit->now_ms);
+        struct trigger_run trigger = {
+            .job = edit->job,
+            .execution = edit->execution,
+            .force = edit->force,
+            .overrides = buffer_bytes(&edit->overrides),
+            .reason = scheduler_waits_for(scheduler, present.row.serial),
+            /* This state may be old, so apply compares the version that was allowed. */
+            .expected_version =
+                edit->if_match[0] != '\0' || is_scoped(edit) || runs_own_config(edit) ? present.row.version : 0};
+        edit->execution_count = 0;
+        if (present.spec.placement == PLACEMENT_ALL)
+            name_homes(edit, present.row.serial, &trigger);
+        /* The run has no node yet: the scheduler assigns one, as for every ready run. */
+        struct buffer *command = api_scratch(edit->api, ENTRY_SIZE_MAX);
+        trigger_run_encode(&trigger, command);
+        next->audit = describe_run(edit, present.spec.name, present.spec.executor);
+        propose(edit, command, next);
+    }
+    job_current_deinit(&present);
+}
+
+/* --- replay --- */
+
+static void propose_replay(struct edit *edit, const struct job_replay *old, struct edit_next *next)
+{
+    struct scheduler *scheduler = edit->api->config.scheduler;
+    edit->job = old->job;
+    edit->execution = scheduler_new_id(scheduler, edit->now_ms);
+    edit->execution_count = 0;
+    struct trigger_run trigger = {.job = edit->job,
+                                  .execution = edit->execution,
+                                  .force = edit->force,
+                                  .overrides = buffer_bytes(&edit->overrides),
+                                  .reason = scheduler_waits_for(scheduler, old->serial),
+                                  .expected_version = runs_own_config(edit) ? old->present_version : 0};
+    if (old->placement == PLACEMENT_ALL) { /* on its node alone */
+        trigger.home_count = 1;
+        trigger.homes[0].execution = edit->execution;
+        memcpy(trigger.homes[0].node, old->node, sizeof trigger.homes[0].node);
+    }
+    struct buffer *command = api_scratch(edit->api, ENTRY_SIZE_MAX);
+    trigger_run_encode(&trigger, command);
+    struct trigger_cause cause = old->cause;
+    if (cluster_feature_level(edit->api->config.cluster) >= LEVEL_ROUNDS)
+        cause.replayed = old->round;
+    trigger_cause_encode(&cause, command);
+    next->audit = describe_run(edit, old->job_name, old->cause.executor);
+    propose(edit, command, next);
+}
+
+static void build_replay(struct edit *edit, struct edit_next *next)
+{
+    struct error *err = &next->refusal.err;
+    struct job_replay old;
+    struct state_view view;
+    if (cluster_feature_level(edit->api->config.cluster) < COMMAND_FORMAT_TAGGED) {
+        (void)fail(next, STATUS_INVALID, "a replay needs feature level 2; upgrade all nodes"); /* always false */
+        return;
+    }
+    enum status status = state_view_begin(state_of(edit), &view, err);
+    if (status == STATUS_OK) {
+        status = scope_has_run(&view, &edit->old_run, &edit->caller->scope)
+                     ? job_replay_read(&view, &edit->old_run, &edit->overrides, &old, err)
+                     : execution_missing(&edit->old_run, err);
+        state_view_end(&view);
+    }
+    if (status != STATUS_OK) {
+        (void)refuse(next, false); /* always returns false */
+        return;
+    }
+    if (job_rights_check_replay(edit->api, edit->caller, old.document, old.present, buffer_bytes(&edit->overrides),
+                                err) != STATUS_OK ||
+        ((edit->overrides.size > 0 || old.cause.job_version != old.present_version) &&
+         team_check_author(edit->api, &edit->caller->scope, old.present, err) != STATUS_OK)) {
+        (void)refuse(next, false); /* always returns false */
+    } else if (edit->dry_run) {
+        buffer_clear(&edit->written.document);
+        job_replay_preview(&old, buffer_bytes(&edit->overrides), &edit->written.document);
+        next->step = EDIT_PREVIEW;
+        next->before.document = NULL;
+    } else {
+        propose_replay(edit, &old, next);
+    }
+    job_replay_deinit(&old);
+}
+
+/* Apply does not know the run's job, so this checks it. */
+static void build_cancel(struct edit *edit, struct edit_next *next)
+{
+    struct error *err = &next->refusal.err;
+    struct state_view view;
+    if (state_view_begin(state_of(edit), &view, err) != STATUS_OK) {
+        (void)refuse(next, true); /* always returns false */
+        return;
+    }
+    enum status status = execution_check_owner(&view, reference_of(edit), &edit->execution, err);
+    if (status == STATUS_OK && !scope_has_run(&view, &edit->execution, &edit->caller->scope))
+        status = execution_missing(&edit->execution, err);
+    if (status == STATUS_OK) {
+        const struct job_change change = change_of(edit, NULL);
+        next->audit = job_audit_cancel(&change, &edit->execution, &view);
+    }
+    state_view_end(&view);
+    if (status != STATUS_OK) {
+        (void)refuse(next, false); /* always returns false */
+        return;
+    }
+    struct buffer *command = api_scratch(edit->api, ENTRY_SIZE_MAX);
+    cancel_encode(&(struct cancel_run){.execution = edit->execution, .reason = REASON_USER}, 1, command);
+    propose(edit, command, next);
+}
+
 void edit_build(struct edit *edit, struct edit_next *ret)
 {
     ret->refusal.errors.is_of_state = false;
     ret->refusal.errors.count = 0; /* the rest of `errors` is large and stays unset */
     if (edit->body == NULL && edit->text.size > 0 &&
         json_parse(edit->text.data, edit->text.size, &edit->body, &ret->refusal.err) != STATUS_OK) {
-        (void)edit_refuse(ret, true); /* always returns false */
+        (void)refuse(ret, true); /* always returns false */
         return;
     }
     edit->now_ms = cluster_wall_ms(edit->api->config.cluster);
     static void (*const builders[])(struct edit * edit, struct edit_next * next) = {
-        [EDIT_CREATE] = build_create,
-        [EDIT_PUT] = build_put,
-        [EDIT_PATCH] = build_put,
-        [EDIT_DELETE] = build_delete,
-        [EDIT_ENABLE] = build_enable,
-        [EDIT_DISABLE] = build_enable,
-        [EDIT_TRIGGER] = edit_build_trigger,
-        [EDIT_CANCEL] = edit_build_cancel,
-        [EDIT_ROLLBACK] = build_rollback,
-        [EDIT_REPLAY] = edit_build_replay,
-        [EDIT_RENEW] = build_renew,
+        [EDIT_CREATE] = build_create,   [EDIT_PUT] = build_put,       [EDIT_PATCH] = build_put,
+        [EDIT_DELETE] = build_delete,   [EDIT_ENABLE] = build_enable, [EDIT_DISABLE] = build_enable,
+        [EDIT_TRIGGER] = build_trigger, [EDIT_CANCEL] = build_cancel, [EDIT_ROLLBACK] = build_rollback,
+        [EDIT_REPLAY] = build_replay,   [EDIT_RENEW] = build_renew,
     };
     builders[edit->kind](edit, ret);
 }
@@ -707,7 +902,7 @@ enum status edit_find_done(struct edit *edit, struct error *err)
     struct state_view view;
     if (!edit->has_key)
         return STATUS_NOT_FOUND;
-    enum status status = state_view_begin(edit_state(edit), &view, err);
+    enum status status = state_view_begin(state_of(edit), &view, err);
     if (status != STATUS_OK)
         return status;
     status = idempotency_find(&view, &edit->key, &row, err);
