@@ -130,7 +130,7 @@ fi
 begin release-build check "release build" build_release
 end release-build
 if [ "$mode" = quick ]; then
-    suite build -j $((4 * jobs)) \
+    suite build -j $((6 * jobs)) \
         -R '^(unit|lint|abi|conformance|openapi)\.|^(sim|power)\.kept|^sim\.mutants_apply|^integration\.(runs|edits|resources|chronosctl|notifications)\.lmdb'
     check "quickstart" sh packaging/quickstart.sh --check
     finish
