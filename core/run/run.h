@@ -80,6 +80,39 @@ must_use enum status runner_output(struct runner *runner, const struct id *execu
 must_use enum status runner_output_marks(struct runner *runner, const struct id *execution, uint32_t attempt,
                                          struct buffer *out, struct error *err);
 
+/* --- attempts on hosts; loop thread --- */
+
+struct open_run;
+struct run_assignment;
+/* Makes the assignment (execute/assignment.h) of an attempt of this run, from the applied state. It has the variables
+ * that the job names, decrypted; those whose tags the job lacks are withheld. Sets no `is_on_all`. It is the same for
+ * all hosts of the run. *ret borrows from `memory`, which this function initialises; release it with
+ * runner_assignment_release. An error (the version is gone, TOO_LARGE) fails the attempt. */
+must_use enum status runner_assignment(struct runner *runner, const struct open_run *run, uint32_t attempt,
+                                       struct run_assignment *ret, struct buffer *memory, struct error *err);
+void runner_assignment_release(struct buffer *memory); /* wipes it */
+
+/* The output of an attempt on a host, which runner_output and runner_output_marks serve under `id` and `attempt`. The
+ * id must begin with the time of the run's id (its first 6 bytes), because retention reads it.
+ *
+ * Takes the bytes of the output stream (execute/output_stream.h) at `offset`; the first call opens the output. Bytes
+ * that it has already are skipped, so an agent may begin again at 0. The text is limited by output.captured_bytes, and
+ * all open outputs have a budget of memory, beyond which their middle is left out. INVALID: a gap, a damaged stream or
+ * too much text. TOO_MANY: too many outputs are open. After an error the caller may still store what there is. */
+must_use enum status runner_host_output_append(struct runner *runner, const struct id *id, uint32_t attempt,
+                                               uint64_t offset, struct bytes data, struct error *err);
+/* Ends the output and stores it in local/. Calls `done` once, on the loop, not during this call, and at the latest
+ * before `drained`. is_stored: it is durable. If not (a full disk), zero the output_digest of a truncated report.
+ * After an error `done` is not called, and the output is dropped. NOT_FOUND: it is not open. NO_SPACE. */
+must_use enum status runner_host_output_store(struct runner *runner, const struct id *id, uint32_t attempt,
+                                              void (*done)(void *arg, uint64_t token, bool is_stored), void *arg,
+                                              uint64_t token, struct error *err);
+/* Ends an open output without storing its text: the report has all of it, or the link is closed. Each output that was
+ * opened needs this call or runner_host_output_store. No effect if it is not open. */
+void runner_host_output_drop(struct runner *runner, const struct id *id, uint32_t attempt);
+
+/* --- runs without a job --- */
+
 struct run_report;
 struct scope;
 struct team;
