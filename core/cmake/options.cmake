@@ -42,6 +42,17 @@ if(CHRONOS_TESTS) # hundreds of programs, and gold links one in half of ld's tim
   if(CHRONOS_GOLD)
     target_link_options(chronos_flags INTERFACE -fuse-ld=gold)
   endif()
+else()
+  # Packed relocations make the daemon 60 KB smaller. The loader of an older glibc refuses them; a linker without them only warns.
+  include(CheckCSourceCompiles)
+  set(CMAKE_REQUIRED_LINK_OPTIONS -Wl,-z,pack-relative-relocs -Wl,--fatal-warnings)
+  check_c_source_compiles("#include <features.h>
+    _Static_assert(__GLIBC_PREREQ(2, 36), \"\");
+    int main(void) { return 0; }" CHRONOS_PACKS_RELOCATIONS)
+  unset(CMAKE_REQUIRED_LINK_OPTIONS)
+  if(CHRONOS_PACKS_RELOCATIONS)
+    target_link_options(chronos_flags INTERFACE -Wl,-z,pack-relative-relocs)
+  endif()
 endif()
 if(CHRONOS_SANITIZE)
   target_compile_options(chronos_flags INTERFACE -fsanitize=${CHRONOS_SANITIZE} -fno-omit-frame-pointer
@@ -52,6 +63,8 @@ if(CHRONOS_SANITIZE)
   endif()
 elseif(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   target_compile_options(chronos_flags INTERFACE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+  # Unwind tables are an eighth of a program, and no code of Chronos unwinds a stack. Debuggers find them in the debug information instead.
+  target_compile_options(chronos_flags INTERFACE -fno-asynchronous-unwind-tables -fno-unwind-tables)
 endif()
 # The fuzzer needs the coverage of the code that a fuzz target calls, or it would search blindly. It could watch comparisons, too
 # (fuzzer-no-link), but that takes half of the time of all tests in this build, and finds no more in the time that the targets have.
