@@ -1,0 +1,185 @@
+/* Messages between an agent and a node; docs/internals/agents.md has their order. Pure functions.
+ *
+ * A message is one frame (transport/frame.h) of tagged fields: u8 tag, u32 size, value. A field that is zero or empty
+ * is left out. A reader skips unknown tags and unknown types, so a newer peer may add both. A peer sends a message
+ * that must be understood only if the other's `level` has it.
+ *
+ * Times named *_boot_ms are on the agent's CLOCK_BOOTTIME. Decoded texts are UTF-8 without control characters. */
+#ifndef CHRONOS_LINK_MESSAGE_H
+#define CHRONOS_LINK_MESSAGE_H
+
+#include "base/id.h"
+#include "link/token.h"
+#include "state/command.h"
+
+enum {
+    LINK_LEVEL = 3,        /* the feature level of this program's messages */
+    LINK_LEVELS_AHEAD = 2, /* a node serves agents that are so many levels older; and any newer one */
+
+    LINK_NAME_SIZE = 254,
+    LINK_FACT_SIZE = 64,
+    LINK_LIST_SIZE = 512, /* executors, users */
+    LINK_TEXT_SIZE = 256,
+    LINK_REMOVED_SIZE = 2048,
+
+    LINK_OPEN_MAX = 1024,             /* attempts that an agent holds; a node sends no more */
+    LINK_OUTPUT_PIECE_MAX = 32 << 10, /* bytes of one OUTPUT */
+    LINK_HELLO_MAX = 32 << 10,        /* payload of a frame from an agent before its welcome */
+    LINK_AGENT_FRAME_MAX = 72 << 10,  /* payload of any other frame from an agent */
+    LINK_NODE_FRAME_MAX = 2 << 20,    /* payload of a frame from a node */
+
+    LINK_BEAT_MS = 10 * 1000,
+    LINK_BEAT_LEASED_MS = 1000,  /* while the agent has a movable attempt */
+    LINK_SILENCE_MS = 33 * 1000, /* without a beat, a node gives the host up */
+    LINK_WELCOME_MS = 20 * 1000, /* from the connection to WELCOME; then either side closes it */
+    LINK_LATEST_START_MS = 60 * 1000,
+};
+
+enum link_type {
+    LINK_UNKNOWN = 0, /* of a newer peer: skip it */
+    /* from the agent: */
+    LINK_JOIN = 1,   /* hello */
+    LINK_HELLO = 2,  /* hello */
+    LINK_BEAT = 3,   /* beat */
+    LINK_FACTS = 4,  /* facts */
+    LINK_OUTPUT = 5, /* output */
+    LINK_REPORT = 6, /* report */
+    /* from the node: */
+    LINK_JOINED = 64,  /* welcome */
+    LINK_WELCOME = 65, /* welcome */
+    LINK_UPDATE = 66,  /* welcome */
+    LINK_REFUSAL = 67, /* refusal */
+    LINK_LEASE = 68,   /* lease */
+    LINK_ASSIGN = 69,  /* assign */
+    LINK_CANCEL = 70,  /* cancel */
+    LINK_RESEND = 71,  /* output, without data */
+    LINK_ACK = 72,     /* ack */
+};
+
+struct link_attempt {
+    struct id run;
+    uint32_t number;
+};
+
+/* Shown to users; grants nothing. */
+struct link_facts {
+    char system[LINK_FACT_SIZE], architecture[LINK_FACT_SIZE], version[LINK_FACT_SIZE];
+    char executors[LINK_LIST_SIZE], users[LINK_LIST_SIZE]; /* with commas */
+    bool is_paused;
+};
+
+struct link_hello {
+    uint32_t level;
+    char name[LINK_NAME_SIZE];
+    uint8_t secret[LINK_SECRET_SIZE];  /* JOIN; zero: a local join */
+    uint8_t machine[LINK_DIGEST_SIZE]; /* digest of machine id and hardware UUID */
+    uint8_t boot_id[16], journal_id[16];
+    int64_t now_boot_ms;
+    struct link_facts facts;
+    struct bytes open; /* HELLO: every attempt in the journal that has no ACK; see link_open_add */
+};
+enum { LINK_OPEN_SIZE = 20 };
+void link_open_add(struct buffer *open, const struct link_attempt *attempt);
+struct link_attempt link_open_at(struct bytes open, uint32_t index); /* index < open.size / LINK_OPEN_SIZE */
+
+struct link_beat {
+    int64_t now_boot_ms; /* read before sending */
+    uint32_t load_thousandths, running;
+};
+
+/* The output stream of an attempt (execute/output_stream.h), in pieces in order. */
+struct link_output {
+    struct link_attempt attempt;
+    uint64_t offset;
+    struct bytes data;
+};
+
+struct link_report {
+    /* Kind STARTED, FINISHED or RELEASED. `session` is not sent. */
+    struct run_report report;
+    uint64_t stream_bytes; /* FINISHED: size of the output stream, if a node must store it; else 0 */
+};
+
+struct link_welcome {
+    uint32_t level;
+    char node[NODE_TEXT_SIZE], host[LINK_NAME_SIZE];
+    uint8_t pin[LINK_DIGEST_SIZE];       /* of the current cluster key: store it, and pin only it from now on */
+    char addresses[LINK_ADDRESSES_SIZE]; /* of all nodes; "": keep the known ones */
+    char removed[LINK_REMOVED_SIZE];     /* names of removed nodes: close a link whose WELCOME has such a `node` */
+    int64_t wall_ms;                     /* of the cluster; only for `chronos agent status` */
+};
+
+/*      symbol         code name           for good: only a person can fix it */
+#define LINK_REFUSAL_TABLE(X)                                                                                          \
+    X(ELSEWHERE, 1, "elsewhere", false)    /* no leader, stopping, or removed: try another node at once */             \
+    X(BUSY, 2, "busy", false)              /* a limit of connections or joins */                                       \
+    X(HELD, 3, "held", false)              /* the cluster holds its jobs, or is below feature level 3 */               \
+    X(SUPERSEDED, 4, "superseded", false)  /* a newer link has replaced this one */                                    \
+    X(PROTOCOL, 5, "protocol", false)      /* a bad message, or too many */                                            \
+    X(TOKEN, 6, "token", true)             /* unknown, expired, used up, revoked; or a local join by another user */   \
+    X(NAME, 7, "name", true)               /* not valid, not allowed by the token, or taken */                         \
+    X(UNKNOWN_KEY, 8, "unknown_key", true) /* never joined, replaced, or removed while away. Erase nothing */          \
+    X(REMOVED, 9, "removed", true)         /* an administrator has removed or replaced this host */                    \
+    X(MACHINE, 10, "machine", true)        /* the key belongs to another machine */                                    \
+    X(DUPLICATE, 11, "duplicate", false)   /* the key is in use with another boot id, and that link is alive */        \
+    X(LEVEL, 12, "level", true)            /* the agent is too old */
+enum link_refusal_code {
+#define X(symbol, code, name, is_final) LINK_REFUSED_##symbol = code,
+    LINK_REFUSAL_TABLE(X)
+#undef X
+        LINK_REFUSED_COUNT
+};
+const char *link_refusal_name(uint32_t code); /* "other" for an unknown code */
+bool link_refusal_is_final(uint32_t code);    /* false for an unknown code */
+
+/* The last message of a link. */
+struct link_refusal {
+    uint32_t code;
+    char text[LINK_TEXT_SIZE]; /* for people: what happened, and what to do */
+    uint32_t retry_after_ms;   /* before the next call to this node */
+};
+
+/* Answers each BEAT, and follows WELCOME. */
+struct link_lease {
+    int64_t beat_boot_ms;  /* now_boot_ms of the beat or hello */
+    int64_t until_boot_ms; /* for all movable attempts whose lease has not ended; never shortens one; 0: none */
+    uint32_t next_ms;      /* without movable attempts, beat after so long; at most LINK_BEAT_MS */
+};
+
+struct link_assign {
+    struct link_attempt attempt;
+    int64_t latest_start_boot_ms; /* later the agent reports RELEASED instead of starting it */
+    int64_t lease_boot_ms;        /* a movable attempt must have ended by then; 0: it is not movable */
+    struct bytes assignment;      /* encoded by execute/assignment.h; has secrets */
+};
+
+struct link_cancel {
+    struct link_attempt attempt;
+    uint32_t reason; /* enum reason; NODE_LOSS: the cluster has given the attempt up, so its lease is over */
+};
+
+struct link_message {
+    enum link_type type;
+    union {
+        struct link_hello hello;
+        struct link_beat beat;
+        struct link_facts facts;
+        struct link_output output;
+        struct link_report report;
+        struct link_welcome welcome;
+        struct link_refusal refusal;
+        struct link_lease lease;
+        struct link_assign assign;
+        struct link_cancel cancel;
+        struct link_attempt ack;
+    };
+};
+
+/* Appends a frame. `body` points to the struct that the type names. On failure, sets the buffer's `failed`. */
+void link_encode(enum link_type type, const void *body, struct buffer *out);
+/* Decodes the frame at the start of `input`; each `struct bytes` of the message is borrowed from it. OK with
+ * *ret_size 0: the frame is not complete. MALFORMED, TOO_LARGE: close the link; *ret is then undefined. */
+must_use enum status link_decode(struct bytes input, size_t payload_max, struct link_message *ret, size_t *ret_size,
+                                 struct error *err);
+
+#endif
