@@ -145,6 +145,20 @@ enum status link_context_new_client(const struct link_keypair *key, const uint8_
     return STATUS_OK;
 }
 
+enum status link_context_new_sibling(const struct link_context *client, const struct link_keypair *key,
+                                     struct link_context **ret, struct error *err)
+{
+    struct link_context *context = malloc(sizeof *context);
+    if (context == NULL || SSL_CTX_up_ref(client->ssl) != 1) {
+        free(context);
+        return context_failed(NULL, err);
+    }
+    *context = *client;
+    context->identity.key = *key;
+    *ret = context;
+    return STATUS_OK;
+}
+
 enum status link_context_new_server(const struct link_keypair *cluster_keys, uint32_t count, struct link_context **ret,
                                     struct error *err)
 {

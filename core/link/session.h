@@ -15,6 +15,9 @@ struct link_session;
 /* For an agent. `pin` NULL accepts any node: only for the Unix socket of a node on this machine. */
 must_use enum status link_context_new_client(const struct link_keypair *key, const uint8_t *pin,
                                              struct link_context **ret, struct error *err);
+/* The same with another key. It shares the memory of OpenSSL with `client`, for a program that has many keys. */
+must_use enum status link_context_new_sibling(const struct link_context *client, const struct link_keypair *key,
+                                              struct link_context **ret, struct error *err);
 /* For a node: makes a key of its own, which each of the cluster's keys signs. Ticket keys derive from the first one. */
 must_use enum status link_context_new_server(const struct link_keypair *cluster_keys, uint32_t count,
                                              struct link_context **ret, struct error *err);

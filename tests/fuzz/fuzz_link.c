@@ -1,0 +1,67 @@
+/* What an agent or a node receives, and the text of a join token. Accepted data can be written again, and then has the
+ * same meaning.
+ *
+ * The input is a token. It is also a type and a payload, in a frame with the right checksum. */
+#include "check.h"
+#include "link/message.h"
+#include "transport/frame.h"
+
+static void rewrite(struct bytes frame, struct buffer *out, bool must_be_valid)
+{
+    struct link_message message;
+    struct error err;
+    size_t size;
+    bool is_valid = link_decode(frame, LINK_NODE_FRAME_MAX, &message, &size, &err) == STATUS_OK;
+    CHECK(is_valid ? size == frame.size : !must_be_valid);
+    if (is_valid && message.type != LINK_UNKNOWN)
+        link_encode(message.type, &message.hello, out);
+}
+
+static void check_message(uint8_t type, struct bytes payload)
+{
+    struct buffer frames[3];
+    for (int i = 0; i < 3; i++)
+        buffer_init(&frames[i], FRAME_HEADER_SIZE + payload.size);
+    size_t begun = frame_begin(&frames[0], type, 0);
+    buffer_append(&frames[0], payload.data, payload.size);
+    frame_end(&frames[0], begun);
+    rewrite(buffer_bytes(&frames[0]), &frames[1], false);
+    if (frames[1].size > 0) {
+        rewrite(buffer_bytes(&frames[1]), &frames[2], true);
+        CHECK(frames[1].size == frames[2].size && memcmp(frames[1].data, frames[2].data, frames[1].size) == 0);
+    }
+    for (int i = 0; i < 3; i++)
+        buffer_deinit(&frames[i]);
+}
+
+static void check_token(struct bytes text)
+{
+    struct link_token token = {0}, again = {0};
+    char written[LINK_TOKEN_TEXT_SIZE];
+    struct error err;
+    if (link_token_parse(text, &token, &err) != STATUS_OK)
+        return;
+    link_token_format(&token, written);
+    CHECK(link_token_parse((struct bytes){written, strlen(written)}, &again, &err) == STATUS_OK);
+    CHECK(memcmp(&token, &again, sizeof token) == 0);
+}
+
+/* The checksum of a token would keep the fuzzer from its addresses. */
+static void check_addresses(struct bytes text)
+{
+    struct link_token token = {0};
+    char written[LINK_TOKEN_TEXT_SIZE];
+    memcpy(token.addresses, text.data, text.size < sizeof token.addresses ? text.size : sizeof token.addresses - 1);
+    link_token_format(&token, written);
+    check_token((struct bytes){written, strlen(written)});
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    if (size == 0)
+        return 0;
+    check_token((struct bytes){data, size});
+    check_addresses((struct bytes){data, size});
+    check_message(data[0], (struct bytes){data + 1, size - 1});
+    return 0;
+}
