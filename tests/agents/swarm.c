@@ -1,0 +1,226 @@
+#include "swarm.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/resource.h>
+#include <time.h>
+#include <unistd.h>
+
+static const char usage[] =
+    "Usage: chronos-swarm --token TOKEN | --socket PATH [OPTION]...\n"
+    "Joins N hosts, which answer each assignment with success at once. Prints their counts as a line of JSON when\n"
+    "these change. Ends with its standard input. The same options give the same keys.\n"
+    "  --hosts N         named PREFIX1 to PREFIXN (1)\n"
+    "  --prefix TEXT     (swarm-)\n"
+    "  --address LIST    instead of the addresses of token and nodes\n"
+    "  --joined          send no JOIN\n"
+    "  --once            do not call again\n"
+    "  --hold            attempts run until `finish` or a cancel\n"
+    "  --exit-code N     of each attempt\n"
+    "  --verbose         also print each welcome, assignment and refusal\n"
+    "  --key, --machine, --boot, --journal TEXT   these derive from the text and the name\n"
+    "  --claim NAME      the name in HELLO\n"
+    "  --level N         the feature level in HELLO\n"
+    "Lines on standard input, for all hosts:\n"
+    "  finish | drop | deaf | garbage | flood beats|reports|facts|off | report RUN ATTEMPT\n";
+
+enum { PRINT_EVERY_MS = 50, CALLS_AT_ONCE = 64 };
+
+static struct swarm swarm = {.machine = "", .boot = "", .journal = "", .level = LINK_LEVEL};
+static struct swarm_host *hosts;
+static uint32_t host_count = 1;
+static const char *prefix = "swarm-", *key_text = "";
+static bool has_token, have_joined;
+
+int64_t swarm_now_ms(void)
+{
+    struct timespec now;
+    (void)clock_gettime(CLOCK_BOOTTIME, &now);
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+static _Noreturn void fail(const char *text)
+{
+    (void)fprintf(stderr, "%s\n", text);
+    exit(2);
+}
+
+static void parse_options(int argc, char **argv)
+{
+    const struct {
+        const char *name, **text;
+        uint32_t *number;
+        bool *flag;
+    } table[] = {
+        {"--socket", .text = &swarm.socket},
+        {"--address", .text = &swarm.address},
+        {"--prefix", .text = &prefix},
+        {"--key", .text = &key_text},
+        {"--machine", .text = &swarm.machine},
+        {"--boot", .text = &swarm.boot},
+        {"--journal", .text = &swarm.journal},
+        {"--claim", .text = &swarm.claimed_name},
+        {"--hosts", .number = &host_count},
+        {"--level", .number = &swarm.level},
+        {"--joined", .flag = &have_joined},
+        {"--exit-code", .number = &swarm.exit_code},
+        {"--once", .flag = &swarm.calls_once},
+        {"--hold", .flag = &swarm.holds},
+        {"--verbose", .flag = &swarm.is_verbose},
+        {"--token", .flag = NULL},
+    };
+    const size_t count = sizeof table / sizeof *table;
+    struct error err;
+    for (int i = 1; i < argc; i++) {
+        size_t at = 0;
+        while (at < count && strcmp(argv[i], table[at].name) != 0)
+            at++;
+        if (at == count || (table[at].flag == NULL && ++i == argc))
+            fail(usage);
+        if (table[at].flag != NULL)
+            *table[at].flag = true;
+        else if (table[at].text != NULL)
+            *table[at].text = argv[i];
+        else if (table[at].number != NULL)
+            *table[at].number = (uint32_t)strtoul(argv[i], NULL, 10);
+        else if (!(has_token =
+                       link_token_parse((struct bytes){argv[i], strlen(argv[i])}, &swarm.token, &err) == STATUS_OK))
+            fail(err.message);
+    }
+    if (!has_token && swarm.socket == NULL)
+        fail(usage);
+}
+
+static void host_init(struct swarm_host *host, uint32_t index)
+{
+    char text[512];
+    uint8_t seed[LINK_KEY_SIZE];
+    struct error err = {.message = "out of memory"};
+    *host = (struct swarm_host){.fd = -1, .calls = index, .has_joined = have_joined};
+    (void)snprintf(host->name, sizeof host->name, "%s%u", prefix, index + 1);
+    link_digest(text, (size_t)snprintf(text, sizeof text, "key/%.200s/%s", key_text, host->name), seed);
+    buffer_init(&host->input, 2 * LINK_NODE_FRAME_MAX);
+    buffer_init(&host->plain, LINK_NODE_FRAME_MAX);
+    buffer_init(&host->wire, LINK_NODE_FRAME_MAX);
+    buffer_init(&host->attempts, LINK_NODE_FRAME_MAX);
+    if (link_keypair_from_seed(seed, &host->key, &err) != STATUS_OK ||
+        (index == 0 ? link_context_new_client(&host->key, has_token ? swarm.token.pin : NULL, &host->context, &err)
+                    : link_context_new_sibling(hosts[0].context, &host->key, &host->context, &err)) != STATUS_OK ||
+        heap_set(&swarm.timers, &host->timer, index) != STATUS_OK)
+        fail(err.message);
+}
+
+static void host_deinit(struct swarm_host *host)
+{
+    link_session_free(host->session);
+    link_session_free(host->earlier);
+    link_context_free(host->context);
+    buffer_deinit(&host->input);
+    buffer_deinit(&host->plain);
+    buffer_deinit(&host->wire);
+    buffer_deinit(&host->attempts);
+}
+
+static void obey(struct swarm_host *host, const char *line)
+{
+    char id[ID_TEXT_SIZE];
+    struct held_attempt held = {.has_ended = true};
+    if (strcmp(line, "finish") == 0)
+        swarm_host_finish(&swarm, host);
+    else if (strcmp(line, "drop") == 0)
+        swarm_host_close(&swarm, host);
+    else if (strcmp(line, "deaf") == 0)
+        swarm.is_deaf = true;
+    else if (strcmp(line, "garbage") == 0 && host->is_up)
+        buffer_append_string(&host->plain, "this is not a frame, and longer than its header");
+    else if (strncmp(line, "flood ", 6) == 0)
+        swarm.flood = line[6] == 'b'   ? LINK_BEAT
+                      : line[6] == 'r' ? LINK_REPORT
+                      : line[6] == 'f' ? LINK_FACTS
+                                       : LINK_UNKNOWN;
+    else if (sscanf(line, "report %39s %u", id, &held.attempt.number) == 2 &&
+             id_parse("exec_", id, strlen(id), &held.attempt.run) && host->is_up)
+        swarm_host_report(&swarm, host, &held);
+    else
+        fail("chronos-swarm: an unknown order, or the host is not up");
+    swarm_host_flush(&swarm, host);
+}
+
+/* False: the input has ended. */
+static bool read_order(void)
+{
+    char line[128];
+    size_t size = 0;
+    ssize_t got;
+    while ((got = read(STDIN_FILENO, &line[size], 1)) == 1 && line[size] != '\n' && size < sizeof line - 1)
+        size++;
+    line[size] = '\0';
+    for (uint32_t i = 0; i < host_count && got == 1; i++)
+        obey(&hosts[i], line);
+    return got == 1;
+}
+
+/* True: they have changed, and must be printed later. */
+static bool print_counts(void)
+{
+    static struct swarm_counts printed;
+    static int64_t printed_ms;
+    const struct swarm_counts *c = &swarm.counts;
+    if (memcmp(&printed, c, sizeof printed) == 0)
+        return false;
+    if (swarm_now_ms() - printed_ms < PRINT_EVERY_MS)
+        return true;
+    printed = *c;
+    printed_ms = swarm_now_ms();
+#define COUNT(name) (void)printf(",\"" #name "\":%llu", (unsigned long long)c->name)
+    (void)printf("{\"event\":\"counts\"");
+    COUNT(up), COUNT(links), COUNT(resumed), COUNT(assigned), COUNT(acknowledged), COUNT(cancelled);
+    COUNT(refused), COUNT(closed), COUNT(flooded);
+    (void)puts("}");
+    return false;
+}
+
+static bool turn(void)
+{
+    struct epoll_event events[1024];
+    struct heap_node *next;
+    for (int i = 0; i < CALLS_AT_ONCE && (next = heap_peek(&swarm.timers)) != NULL && next->key <= swarm_now_ms(); i++)
+        swarm_host_timer(&swarm, (struct swarm_host *)next);
+    next = heap_peek(&swarm.timers);
+    int64_t wait_ms = next != NULL ? next->key - swarm_now_ms() : LINK_BEAT_MS;
+    if (print_counts() && wait_ms > PRINT_EVERY_MS)
+        wait_ms = PRINT_EVERY_MS;
+    (void)fflush(stdout);
+    int count = epoll_wait(swarm.epoll_fd, events, sizeof events / sizeof *events, wait_ms > 0 ? (int)wait_ms : 0);
+    for (int i = 0; i < count; i++)
+        if (events[i].data.ptr != NULL)
+            swarm_host_events(&swarm, events[i].data.ptr, events[i].events);
+        else if (!read_order())
+            return false;
+    return true;
+}
+
+int main(int argc, char **argv)
+{
+    struct rlimit limit;
+    parse_options(argc, argv);
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
+        (void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){limit.rlim_max, limit.rlim_max});
+    random_seed_system(&swarm.random);
+    heap_init(&swarm.timers);
+    swarm.epoll_fd = epoll_create1(0);
+    /* Fails for a file such as /dev/null; then only a signal ends the program. */
+    (void)epoll_ctl(swarm.epoll_fd, EPOLL_CTL_ADD, STDIN_FILENO, &(struct epoll_event){.events = EPOLLIN});
+    if ((hosts = calloc(host_count, sizeof *hosts)) == NULL)
+        fail("out of memory");
+    for (uint32_t i = 0; i < host_count; i++)
+        host_init(&hosts[i], i);
+    while (turn())
+        continue;
+    for (uint32_t i = 0; i < host_count; i++)
+        host_deinit(&hosts[i]);
+    heap_deinit(&swarm.timers);
+    free(hosts);
+    return 0;
+}

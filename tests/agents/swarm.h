@@ -1,0 +1,51 @@
+/* chronos-swarm: many hosts in one process, over the real protocol. They run nothing. */
+#ifndef CHRONOS_TESTS_SWARM_H
+#define CHRONOS_TESTS_SWARM_H
+
+#include "base/heap.h"
+#include "link/message.h"
+#include "link/session.h"
+
+struct held_attempt {
+    struct link_attempt attempt;
+    bool is_movable, has_ended;
+    uint32_t cancel_reason;
+};
+
+struct swarm_host {
+    struct heap_node timer; /* first member; the next call, beat or timeout */
+    char name[LINK_NAME_SIZE];
+    struct link_keypair key;
+    struct link_context *context;
+    struct link_session *session, *earlier;
+    struct buffer input, plain, wire;
+    struct buffer attempts; /* struct held_attempt */
+    int fd;                 /* -1: none */
+    uint32_t calls, failures;
+    int64_t heard_ms;
+    bool has_joined, has_greeted, is_up, is_writing;
+};
+
+struct swarm {
+    struct link_token token;
+    const char *socket, *address, *claimed_name, *machine, *boot, *journal;
+    uint32_t level, exit_code;
+    bool holds, is_verbose, calls_once, is_deaf;
+    enum link_type flood; /* LINK_UNKNOWN: none */
+    int epoll_fd;
+    struct heap timers;
+    struct random random;
+    struct swarm_counts {
+        uint64_t up, links, resumed, assigned, acknowledged, cancelled, refused, closed, flooded;
+    } counts;
+};
+
+int64_t swarm_now_ms(void);
+void swarm_host_timer(struct swarm *swarm, struct swarm_host *host);
+void swarm_host_events(struct swarm *swarm, struct swarm_host *host, uint32_t events);
+void swarm_host_flush(struct swarm *swarm, struct swarm_host *host);
+void swarm_host_close(struct swarm *swarm, struct swarm_host *host);  /* and calls again */
+void swarm_host_finish(struct swarm *swarm, struct swarm_host *host); /* ends all its attempts */
+void swarm_host_report(const struct swarm *swarm, struct swarm_host *host, const struct held_attempt *held);
+
+#endif
