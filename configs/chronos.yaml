@@ -182,6 +182,13 @@ backup:
   # Restore each new backup in a temporary node, to see that it works.
   #drill: true
 
+agents:
+  # Machines with an agent connect here, and run jobs without being nodes. The links always have TLS.
+  #address: 0.0.0.0:7100
+  # Where agents reach this node, or the load balancer in front of all nodes.
+  #public_address: chronos-1.example.org:7100
+  #max_connections: 16384
+
 secrets:
   # Encrypts secret variables of jobs; the same file on all nodes. `openssl rand -hex 32` makes a key.
   #key_file: /etc/chronos/secrets.key

@@ -115,6 +115,12 @@ backup:
   keep: 7
   drill: true
 
+agents:
+  address: ""               # none: no other machine can join as a host
+  public_address: []        # agents.address
+  socket: ""
+  max_connections: 16384
+
 secrets:
   key_file: ""              # none: variables cannot be secret
   references: []            # all but those of the node itself

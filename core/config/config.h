@@ -150,6 +150,13 @@ struct config {
         char **references; /* reference_count absolute paths and names of variables; none: no limit */
         uint32_t reference_count;
     } secrets;
+    struct {
+        char *address;           /* NULL: no port for agents */
+        char **public_addresses; /* public_address_count of them; none: `address` */
+        uint32_t public_address_count;
+        char *socket; /* NULL: not used */
+        uint32_t max_connections;
+    } agents;
     bool security_strict;
 };
 

@@ -100,6 +100,18 @@ static bool set_addresses(struct loader *loader, const struct config_key *key, c
 }
 const struct config_type config_type_addresses = {"list of addresses", set_addresses, clear_strings};
 
+static bool set_some_addresses(struct loader *loader, const struct config_key *key, const struct tree *value)
+{
+    if (value->kind != TREE_SCALAR || tree_is_null(value))
+        return set_addresses(loader, key, value);
+    struct tree element = *value;
+    struct tree list = {.kind = TREE_SEQUENCE, .line = value->line, .count = 1, .first = &element};
+    element.next = NULL;
+    return set_addresses(loader, key, &list);
+}
+const struct config_type config_type_some_addresses = {"address, or list of addresses", set_some_addresses,
+                                                       clear_strings};
+
 static char *read_reference(struct loader *loader, const char *path, const struct tree *element, const char *text,
                             uint32_t flags)
 {

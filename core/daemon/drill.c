@@ -45,6 +45,7 @@ static void cut_off(struct config *config)
     config->cluster_raft.tls_cert_file = config->cluster_raft.tls_key_file = NULL;
     config->cluster_raft.tls_ca_file = config->cluster_raft.tls_crl_file = NULL;
     config->backup.schedule = config->backup.directory = config->backup.command = NULL;
+    config->agents.address = config->agents.socket = NULL;
     config->tracing.otlp_endpoint = NULL;
     config->oidc.issuer = NULL;
     config->logging.output = standard_error;

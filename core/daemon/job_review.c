@@ -25,7 +25,8 @@ static bool check(const struct job_review *review, struct bytes document)
     const cJSON *name = cJSON_GetObjectItemCaseSensitive(job, "name");
     const cJSON *executor = cJSON_GetObjectItemCaseSensitive(job, "executor");
     enum status status = STATUS_OK;
-    if (cJSON_IsString(name) && cJSON_IsString(executor))
+    bool is_for_hosts = cJSON_HasObjectItem(cJSON_GetObjectItemCaseSensitive(job, "placement"), "hosts");
+    if (cJSON_IsString(name) && cJSON_IsString(executor) && !is_for_hosts)
         status = runner_review(review->runner, executor->valuestring, cJSON_GetObjectItemCaseSensitive(job, "config"),
                                name->valuestring, &err);
     if (status == STATUS_INVALID)

@@ -1,6 +1,7 @@
 /* chronos: one node of the distributed cron. */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
@@ -320,10 +321,26 @@ static int run_drill(const struct options *options, const struct config *config,
     return code;
 }
 
+/* `argv` begins with "agent". */
+static int become_agent(char **argv)
+{
+    static const char below[] = "/../lib/chronos/chronos-agent";
+    static char name[] = "chronos-agent";
+    char path[PATH_MAX] = "";
+    char *slash = readlink("/proc/self/exe", path, sizeof path - sizeof below) > 0 ? strrchr(path, '/') : NULL;
+    memcpy(slash != NULL ? slash : path, below, sizeof below);
+    argv[0] = name;
+    (void)execv(path, argv);
+    (void)fprintf(stderr, "chronos: cannot run %s: %s; install the package chronos-agent\n", path, strerror(errno));
+    return EXIT_FAILURE;
+}
+
 int main(int argc, char **argv)
 {
     struct options options;
     struct error err;
+    if (argc > 1 && strcmp(argv[1], "agent") == 0)
+        return become_agent(argv + 1);
     process_start_record();
     hide_memory();
     secure_descriptors();

@@ -8,6 +8,7 @@
 
 const char options_help[] =
     "Usage: chronos [OPTION]...\n"
+    "       chronos agent join|run|status|pause ...    (see chronos agent --help)\n"
     "       chronos config validate -f FILE\n"
     "       chronos store check DIRECTORY|SNAPSHOT [-f FILE]\n"
     "       chronos store convert --to lmdb|sqlite [DIRECTORY] [-f FILE]\n"
