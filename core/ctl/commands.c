@@ -24,6 +24,9 @@ const struct flag wide_flags[] = {WIDE_FLAG, END_OF_FLAGS};
 static const struct group groups[] = {
     {"job", {"jobs"}, "Jobs and their schedules. JOB is a name, an id, or a prefix of an id."},
     {"run", {"runs", "execution", "executions", "exec"}, "Runs of jobs. RUN is an id or a prefix of one."},
+    {"host",
+     {"hosts", "agent", "agents"},
+     "Machines with an agent. HOSTS is a name, a pattern such as 'web-*', or a list such as 'db-1,web-[01-20]'."},
     {"calendar", {"calendars"}, "Days and hours that jobs skip (exclude) or are limited to (only)."},
     {"lock", {"locks"}, "Locks that runs of several jobs share."},
     {"variable", {"variables", "var"}, "Values that jobs share. A job writes ${var:NAME} in its options."},
@@ -50,7 +53,10 @@ static const struct command *const commands[] = {
         &command_job_upcoming, &command_job_missed, &command_job_explain, &command_job_backfill, &command_job_versions,
         &command_job_diff, &command_job_rollback, &command_job_validate_schedule,
     &command_run_list, &command_run_get, &command_run_output, &command_run_cancel,
-        &command_run_replay,
+        &command_run_replay, &command_run_hosts, &command_run_pause, &command_run_resume, &command_run_give_up,
+    &command_host_list, &command_host_get, &command_host_run, &command_host_runs, &command_host_edit,
+        &command_host_drain, &command_host_remove, &command_host_replace, &command_host_token_create,
+        &command_host_token_list, &command_host_token_revoke, &command_host_key_get, &command_host_key_rotate,
     &command_calendar_list, &command_calendar_get, &command_calendar_set, &command_calendar_delete,
     &command_lock_list, &command_lock_get, &command_lock_set, &command_lock_delete,
     &command_variable_list, &command_variable_get, &command_variable_set, &command_variable_delete,
@@ -104,7 +110,7 @@ const struct command_set chronosctl_commands = {
                 "  chronosctl --server 10.0.0.1:8080,10.0.0.2:8080 job trigger hello --wait\n"
                 "\n"
                 "Exit codes: 0 done, 1 refused by the server or failed, 2 wrong usage, 3 no server reached,\n"
-                "4 the run did not succeed (--wait), 5 not found, 6 there are differences (job diff -f).\n"
+                "4 the run did not succeed (--wait, host run), 5 not found, 6 there are differences (job diff -f).\n"
                 "\n"
                 "chronosctl COMMAND --help explains a command, with examples.\n",
 };

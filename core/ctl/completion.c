@@ -7,12 +7,14 @@
 #include "ctl/commands/commands.h"
 #include "ctl/terminal/text.h"
 
+#define RUN_STATES "pending running success failed timeout cancelled lost skipped"
+#define HOST_STATES "up lost draining paused"
+
 /* Flags whose value is one of a few words. */
 static const struct {
     const char *flag, *alternatives, *words;
 } choices[] = {
     {"output", "-o|--output", "table json yaml name"},
-    {"status", "--status", "pending running success failed timeout cancelled lost skipped"},
     {"concurrency", "--concurrency", "forbid allow replace queue queue_all"},
     {"after-last", "--after-last", "disable delete"},
     {"depends-match", "--depends-match", "all any"},
@@ -67,11 +69,45 @@ static bool belongs(const struct command *command, const struct group *group)
     return group == NULL ? command->group == NULL : command->group != NULL && strcmp(command->group, group->name) == 0;
 }
 
+static int first_word_size(const struct command *command)
+{
+    return (int)strcspn(command->name, " ");
+}
+
+/* The commands of a subgroup follow each other. */
+static bool continues_subgroup(const struct command_set *set, size_t index)
+{
+    if (index == 0 || index >= set->command_count)
+        return false;
+    const char *name = set->commands[index]->name;
+    const size_t size = strcspn(name, " ");
+    return name[size] == ' ' && strncmp(name, set->commands[index - 1]->name, size + 1) == 0;
+}
+
 static void append_command_words(struct buffer *out, const struct command_set *set, const struct group *group)
 {
     for (size_t i = 0; i < set->command_count; i++)
-        if (belongs(set->commands[i], group))
-            buffer_appendf(out, " %s", set->commands[i]->name);
+        if (belongs(set->commands[i], group) && !continues_subgroup(set, i))
+            buffer_appendf(out, " %.*s", first_word_size(set->commands[i]), set->commands[i]->name);
+}
+
+/* The second words of the subgroup that begins with command number `first`. */
+static void append_subgroup_words(struct buffer *out, const struct command_set *set, size_t first)
+{
+    for (size_t i = first; i == first || continues_subgroup(set, i); i++)
+        buffer_append_string(out, strchr(set->commands[i]->name, ' '));
+}
+
+static void append_subgroup_cases(struct buffer *out, const struct command_set *set)
+{
+    for (size_t i = 0; i < set->command_count; i++) {
+        const struct command *command = set->commands[i];
+        if (strchr(command->name, ' ') == NULL || continues_subgroup(set, i))
+            continue;
+        buffer_appendf(out, "    '%s %.*s') offers='", command->group, first_word_size(command), command->name);
+        append_subgroup_words(out, set, i);
+        buffer_append_string(out, "' ;;\n");
+    }
 }
 
 /* Writes the branches of `case "$at" in` with the words that may follow. */
@@ -88,6 +124,7 @@ static void append_cases(struct buffer *out, const struct command_set *set)
         append_command_words(out, set, &set->groups[i]);
         buffer_append_string(out, "' ;;\n");
     }
+    append_subgroup_cases(out, set);
     for (size_t i = 0; i < set->command_count; i++) {
         const struct command *command = set->commands[i];
         buffer_appendf(out, "    '%s%s%s'|'%s%s%s '*) offers='", command->group != NULL ? command->group : "",
@@ -97,6 +134,7 @@ static void append_cases(struct buffer *out, const struct command_set *set)
         append_flag_words(out, set->global_flags);
         buffer_appendf(out, "'%s ;;\n",
                        strncmp(command->operands, "JOB", 3) == 0        ? " names=job"
+                       : strncmp(command->operands, "HOST", 4) == 0     ? " names=host"
                        : strncmp(command->operands, "[CONTEXT", 8) == 0 ? " names=context"
                                                                         : "");
     }
@@ -134,6 +172,10 @@ static void append_walk(struct buffer *out, const struct command_set *set, const
     for (size_t i = 0; i < CHOICE_COUNT; i++)
         buffer_appendf(out, "%s) offers='%s' ;;\n    ", choices[i].alternatives, choices[i].words);
     buffer_append_string(out, "--context) offers=$(chronosctl context list -o name 2>/dev/null) ;;\n    ");
+    buffer_append_string(
+        out, "--host|--hosts) offers=$(chronosctl host list -o name --request-timeout 1s 2>/dev/null) ;;\n    ");
+    buffer_append_string(out, "--status) case \"$at\" in 'host list') offers='" HOST_STATES
+                              "' ;; *) offers='" RUN_STATES "' ;; esac ;;\n    ");
     append_valued_of_all(out, set);
     buffer_append_string(out, ") offers='' ;;\n    esac\n");
 }
@@ -196,7 +238,11 @@ static void append_fish_flags(struct buffer *out, const struct group *group, con
         if (command != NULL) {
             buffer_append_string(out, " -n '");
             append_seen(out, group);
-            buffer_appendf(out, "; and __fish_seen_subcommand_from %s'", command->name);
+            for (const char *word = command->name; *word != '\0'; word += *word == ' ') {
+                buffer_appendf(out, "; and __fish_seen_subcommand_from %.*s", (int)strcspn(word, " "), word);
+                word += strcspn(word, " ");
+            }
+            buffer_append_char(out, '\'');
         }
         buffer_appendf(out, " -l %s", flag->name);
         if (flag->letter != 0)
@@ -206,12 +252,27 @@ static void append_fish_flags(struct buffer *out, const struct group *group, con
         for (size_t i = 0; i < CHOICE_COUNT; i++)
             if (strcmp(flag->name, choices[i].flag) == 0)
                 buffer_appendf(out, " -a '%s'", choices[i].words);
+        if (strcmp(flag->name, "status") == 0)
+            buffer_appendf(out, " -a '%s'", command == &command_host_list ? HOST_STATES : RUN_STATES);
         if (strcmp(flag->name, "context") == 0)
             buffer_append_string(out, " -a '(chronosctl context list -o name 2>/dev/null)'");
         buffer_append_string(out, " -d ");
         append_quoted(out, flag->help);
         buffer_append_char(out, '\n');
     }
+}
+
+static void append_fish_subgroup(struct buffer *out, const struct command_set *set, const struct group *group,
+                                 size_t first)
+{
+    buffer_append_string(out, "complete -c chronosctl -n '");
+    append_seen(out, group);
+    buffer_appendf(out, "; and __fish_seen_subcommand_from %.*s; and not __fish_seen_subcommand_from",
+                   first_word_size(set->commands[first]), set->commands[first]->name);
+    append_subgroup_words(out, set, first);
+    buffer_append_string(out, "' -a '");
+    append_subgroup_words(out, set, first);
+    buffer_append_string(out, "'\n");
 }
 
 static void append_fish_group(struct buffer *out, const struct command_set *set, const struct group *group)
@@ -223,13 +284,17 @@ static void append_fish_group(struct buffer *out, const struct command_set *set,
         const struct command *command = set->commands[i];
         if (!belongs(command, group))
             continue;
-        buffer_append_string(out, "complete -c chronosctl -n '");
-        append_seen(out, group);
-        buffer_append_string(out, "; and not __fish_seen_subcommand_from");
-        append_command_words(out, set, group);
-        buffer_appendf(out, "' -a %s -d ", command->name);
-        append_quoted(out, command->summary);
-        buffer_append_char(out, '\n');
+        if (!continues_subgroup(set, i)) {
+            buffer_append_string(out, "complete -c chronosctl -n '");
+            append_seen(out, group);
+            buffer_append_string(out, "; and not __fish_seen_subcommand_from");
+            append_command_words(out, set, group);
+            buffer_appendf(out, "' -a %.*s -d ", first_word_size(command), command->name);
+            append_quoted(out, command->summary);
+            buffer_append_char(out, '\n');
+        }
+        if (strchr(command->name, ' ') != NULL && !continues_subgroup(set, i))
+            append_fish_subgroup(out, set, group, i);
         append_fish_flags(out, group, command, command->flags);
     }
 }

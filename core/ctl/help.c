@@ -90,7 +90,10 @@ enum status help_for(const struct command_set *set, const char *const *words, si
     const struct command *command = group == NULL ? lookup_command(set, NULL, words[0]) : NULL;
     if (group == NULL && command == NULL)
         return lookup_unknown(set, NULL, words[0], count > 1 ? words[1] : NULL, err);
-    if (group != NULL && count > 1) {
+    const struct command *subgroup = group != NULL && count > 1 ? lookup_subgroup(set, group, words[1]) : NULL;
+    if (subgroup != NULL && count > 2 && lookup_in_subgroup(set, subgroup, words[2], &command, err) != STATUS_OK)
+        return err->code;
+    if (group != NULL && count > 1 && subgroup == NULL) {
         command = lookup_command(set, group, words[1]);
         if (command == NULL)
             return lookup_unknown(set, group, words[1], NULL, err);

@@ -15,8 +15,9 @@ struct scan {
     char **argv;
     const struct group *group;
     const struct command *command;
-    int group_at, command_at; /* positions of the words that name them; 0: not found */
-    bool wants_help;          /* a request for help came before the command was complete */
+    const struct command *subgroup;        /* its first command, if a word has named one */
+    int group_at, subgroup_at, command_at; /* positions of the words that name them; 0: not found */
+    bool wants_help;                       /* a request for help came before the command was complete */
 };
 
 static bool is_flag(const char *word)
@@ -114,8 +115,14 @@ static enum status take_command_word(struct scan *scan, int at, struct error *er
         scan->group_at = at;
         return STATUS_OK;
     }
-    scan->command = lookup_command(scan->set, scan->group, word);
+    if (scan->subgroup == NULL && (scan->subgroup = lookup_subgroup(scan->set, scan->group, word)) != NULL) {
+        scan->subgroup_at = at;
+        return STATUS_OK;
+    }
     scan->command_at = at;
+    if (scan->subgroup != NULL)
+        return lookup_in_subgroup(scan->set, scan->subgroup, word, &scan->command, err);
+    scan->command = lookup_command(scan->set, scan->group, word);
     return scan->command != NULL ? STATUS_OK : lookup_unknown(scan->set, scan->group, word, NULL, err);
 }
 
@@ -229,16 +236,18 @@ static enum status take_words(const struct scan *scan, struct arguments *argumen
     enum status status = STATUS_OK;
     for (int i = 1; i < scan->argc && status == STATUS_OK; i++) {
         const char *word = scan->argv[i];
-        if (i == scan->group_at || i == scan->command_at)
+        if (i == scan->group_at || i == scan->subgroup_at || i == scan->command_at)
             continue;
-        if (!flags_ended && strcmp(word, "--") == 0)
+        if (!flags_ended && strcmp(word, "--") == 0) {
             flags_ended = true;
-        else if (!flags_ended && is_help(word))
+        } else if (!flags_ended && is_help(word)) {
             arguments->wants_help = true;
-        else if (!flags_ended && is_flag(word))
+        } else if (!flags_ended && is_flag(word)) {
             status = take_flag(scan, &i, arguments, err);
-        else
+        } else {
             arguments->operands[arguments->operand_count++] = word;
+            arguments->literal_count += flags_ended;
+        }
     }
     return status;
 }
@@ -271,6 +280,8 @@ static enum status without_command(const struct scan *scan, struct arguments *ar
     }
     if (arguments->wants_version || arguments->wants_help)
         return STATUS_OK;
+    if (scan->subgroup != NULL)
+        return lookup_in_subgroup(scan->set, scan->subgroup, NULL, &arguments->command, err);
     if (scan->group != NULL)
         return error_set(err, STATUS_INVALID, "%s needs a command; see %s %s --help", scan->group->name,
                          scan->set->program, scan->group->name);

@@ -46,7 +46,7 @@ struct invocation;
 
 struct command {
     const char *group; /* "job"; NULL for `version` and `help`, which have no group */
-    const char *name;
+    const char *name;  /* "list", or two words for a command of a subgroup: "token list" */
     /* The operands as help shows them, and the file that can replace them; "" if there are none. */
     const char *operands;
     size_t operands_min, operands_max;
@@ -90,6 +90,7 @@ struct arguments {
     size_t given_count;
     const char **operands;
     size_t operand_count;
+    size_t literal_count; /* the last operands, which came after "--" */
 };
 
 /* INVALID with a message that names the word and the nearest known one. Strings are borrowed from argv. Free *ret with

@@ -50,17 +50,58 @@ const struct command *lookup_command(const struct command_set *set, const struct
     return NULL;
 }
 
+/* --- subgroups --- */
+
+const struct command *lookup_subgroup(const struct command_set *set, const struct group *group, const char *word)
+{
+    for (size_t i = 0; i < set->command_count; i++) {
+        const char *name = set->commands[i]->name;
+        const size_t size = strcspn(name, " ");
+        if (is_of_group(set->commands[i], group) && name[size] == ' ' && strncmp(name, word, size) == 0 &&
+            (word[size] == '\0' || strcmp(word + size, "s") == 0))
+            return set->commands[i];
+    }
+    return NULL;
+}
+
+enum status lookup_in_subgroup(const struct command_set *set, const struct command *first, const char *word,
+                               const struct command **ret, struct error *err)
+{
+    const struct group *group = lookup_group(set, first->group);
+    const size_t size = strcspn(first->name, " ");
+    char names[WORDS_MAX] = "";
+    for (size_t i = 0; i < set->command_count; i++) {
+        const struct command *command = set->commands[i];
+        if (!is_of_group(command, group) || strncmp(command->name, first->name, size + 1) != 0)
+            continue;
+        if (word != NULL && strcmp(command->name + size + 1, word) == 0) {
+            *ret = command;
+            return STATUS_OK;
+        }
+        const size_t used = strlen(names);
+        (void)snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", command->name + size + 1);
+    }
+    if (word == NULL)
+        return error_set(err, STATUS_INVALID, "%s %.*s needs a command: %s", first->group, (int)size, first->name,
+                         names);
+    return error_set(err, STATUS_INVALID, "unknown command \"%s\"; %s %.*s has: %s", word, first->group, (int)size,
+                     first->name, names);
+}
+
 /* --- words that mean a command --- */
 
 /* Names that other tools use for a command. The first one that the group has counts. */
 static const struct command *find_meant(const struct command_set *set, const struct group *group, const char *word)
 {
     static const char *const pairs[][2] = {
-        {"ls", "list"},       {"show", "get"},      {"show", "list"},     {"describe", "get"},  {"rm", "delete"},
-        {"remove", "delete"}, {"rm", "revoke"},     {"delete", "revoke"}, {"remove", "revoke"}, {"delete", "remove"},
-        {"add", "create"},    {"new", "create"},    {"add", "set"},       {"create", "set"},    {"add", "join"},
-        {"run", "trigger"},   {"start", "trigger"}, {"stop", "cancel"},   {"kill", "cancel"},   {"logs", "output"},
-        {"log", "output"},    {"why", "explain"},   {"next", "upcoming"}, {"set", "use"},       {"backup", "snapshot"},
+        {"ls", "list"},           {"show", "get"},         {"show", "list"},     {"describe", "get"},
+        {"rm", "delete"},         {"remove", "delete"},    {"rm", "revoke"},     {"delete", "revoke"},
+        {"remove", "revoke"},     {"delete", "remove"},    {"add", "create"},    {"new", "create"},
+        {"add", "set"},           {"create", "set"},       {"add", "join"},      {"run", "trigger"},
+        {"start", "trigger"},     {"stop", "cancel"},      {"kill", "cancel"},   {"logs", "output"},
+        {"log", "output"},        {"why", "explain"},      {"next", "upcoming"}, {"set", "use"},
+        {"backup", "snapshot"},   {"rm", "remove"},        {"exec", "run"},      {"cordon", "drain"},
+        {"join", "token create"}, {"add", "token create"}, {"update", "edit"},
     };
     const struct command *command = lookup_command(set, group, word);
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs && command == NULL; i++)
@@ -78,6 +119,8 @@ static const struct command *find_in_groups(const struct command_set *set, const
         return find_meant(set, group, word);
     for (size_t i = 0; i < set->group_count; i++) {
         const struct command *command = find_meant(set, &set->groups[i], word);
+        if (found != NULL && strcmp(set->groups[i].name, "host") == 0)
+            continue; /* "run" and "edit" alone are about jobs */
         if (command != NULL && found != NULL)
             return NULL;
         found = command != NULL ? command : found;

@@ -10,6 +10,11 @@ enum { NEAREST_FLAG_SIZE = 48 };
 const struct group *lookup_group(const struct command_set *set, const char *word);
 /* `group` NULL: a command without a group. NULL if there is none. */
 const struct command *lookup_command(const struct command_set *set, const struct group *group, const char *word);
+/* The first command of the subgroup that `word` names, also in the plural: "tokens" in `host`. NULL: there is none. */
+const struct command *lookup_subgroup(const struct command_set *set, const struct group *group, const char *word);
+/* The command `word` in the subgroup of `first`. INVALID if there is none or `word` is NULL; the message lists them. */
+must_use enum status lookup_in_subgroup(const struct command_set *set, const struct command *first, const char *word,
+                                        const struct command **ret, struct error *err);
 /* Returns INVALID with the message: unknown command "x"; did you mean "y"? `next` is the following word, or NULL. */
 must_use enum status lookup_unknown(const struct command_set *set, const struct group *group, const char *word,
                                     const char *next, struct error *err);

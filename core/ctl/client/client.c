@@ -203,6 +203,16 @@ static size_t on_body(char *data, size_t one, size_t size, void *arg)
     return response->body.failed == STATUS_OK ? size : 0;
 }
 
+static int on_progress(void *arg, curl_off_t to_read, curl_off_t read, curl_off_t to_send, curl_off_t sent)
+{
+    const struct request *request = ((const struct receiving *)arg)->request;
+    (void)to_read;
+    (void)read;
+    (void)to_send;
+    (void)sent;
+    return request->is_over(request->piece_arg);
+}
+
 /* The value of "name: value\r\n"; NULL if the line has another name. */
 static const char *header_value(const char *line, size_t size, const char *name, size_t *ret_size)
 {
@@ -292,6 +302,11 @@ static void set_options(struct client *client, const struct server *server, cons
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, receiving);
     (void)curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "");
+    if (request->is_over != NULL) {
+        (void)curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, on_progress);
+        (void)curl_easy_setopt(curl, CURLOPT_XFERINFODATA, receiving);
+        (void)curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
+    }
     if (request->piece != NULL) {
         (void)curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
         (void)curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, (long)CLIENT_QUIET_MS / 1000);

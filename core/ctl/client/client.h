@@ -33,6 +33,9 @@ struct request {
      * the request. After a 503 the request is not repeated; the next one goes to another server. */
     bool (*piece)(void *arg, const char *data, size_t size);
     void *piece_arg;
+    /* NULL: not used. With `piece`: gets piece_arg at least once a second and after a signal; true ends the request
+     * with an error. */
+    bool (*is_over)(void *arg);
     bool repeatable; /* a POST that may arrive twice without harm: it is repeated like a PUT */
     /* A POST that must take effect only once: it gets an Idempotency-Key, and is then repeated like a PUT, also after a
      * lost response. */

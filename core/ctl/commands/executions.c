@@ -12,6 +12,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -43,6 +44,12 @@ static void append_number(struct buffer *path, const char *name, int64_t value)
     query_append(path, name, number);
 }
 
+void append_host_filter(const struct invocation *invocation, struct buffer *path)
+{
+    if (arguments_has(&invocation->arguments, "host"))
+        query_append(path, "host", arguments_text(&invocation->arguments, "host"));
+}
+
 enum status follow_output(struct invocation *invocation, const char *id, int64_t attempt, int64_t offset,
                           bool (*piece)(void *arg, const char *data, size_t size), void *arg)
 {
@@ -51,6 +58,7 @@ enum status follow_output(struct invocation *invocation, const char *id, int64_t
     struct error ignored; /* the next request of the caller fails too, and reports it */
     api_path(&path, "executions", id, "/output?follow=true");
     append_number(&path, "offset", offset);
+    append_host_filter(invocation, &path);
     if (attempt > 0)
         append_number(&path, "attempt", attempt);
     const struct request request = {.method = "GET", .path = path.data, .piece = piece, .piece_arg = arg};
@@ -124,7 +132,7 @@ static int list_path(struct invocation *invocation, struct buffer *path)
     return code;
 }
 
-static void add_elapsed_cell(struct invocation *invocation, struct table *table, const cJSON *execution)
+void add_elapsed_cell(struct invocation *invocation, struct table *table, const cJSON *execution)
 {
     char text[RELATIVE_TEXT_SIZE] = "";
     int64_t ms = member_int(execution, "duration_ms", -1), started_ms;
@@ -146,8 +154,16 @@ static void add_wait_cell(struct table *table, const cJSON *wait)
     buffer_deinit(&text);
 }
 
-/* Shows the most useful part of the result: "exit 3", "HTTP 503", the reason or the error. */
-static void add_result_cell(struct table *table, const cJSON *execution)
+static void add_counts_cell(struct table *table, const cJSON *counts)
+{
+    struct buffer text;
+    buffer_init(&text, CELL_TEXT_MAX);
+    rollout_append_counts(counts, &text);
+    table_cell(table, CELL_PLAIN, text.data);
+    buffer_deinit(&text);
+}
+
+void add_result_cell(struct table *table, const cJSON *execution)
 {
     const char *error = member_string(execution, "error"), *reason = member_string(execution, "reason");
     int64_t exit_code = member_int(execution, "exit_code", -1), status_code = member_int(execution, "status_code", -1);
@@ -155,6 +171,8 @@ static void add_result_cell(struct table *table, const cJSON *execution)
         add_wait_cell(table, cJSON_GetObjectItemCaseSensitive(execution, "waits_for"));
     else if (error != NULL)
         table_cell(table, CELL_PLAIN, error);
+    else if (member_int(rollout_counts(execution), "total", 0) > 0)
+        add_counts_cell(table, rollout_counts(execution));
     else if (reason != NULL)
         table_cell(table, CELL_PLAIN, reason);
     else if (status_code >= 0)
@@ -177,7 +195,8 @@ static void add_execution_row(struct invocation *invocation, struct table *table
     if (wide) {
         table_cellf(table, CELL_PLAIN, "%d",
                     cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(execution, "attempts")));
-        table_cell(table, CELL_PLAIN, member_string(execution, "node_id"));
+        table_cell(table, CELL_PLAIN,
+                   member_string(execution, member_string(execution, "host") != NULL ? "host" : "node_id"));
         time_cell(invocation, table, execution, "started_at");
         time_cell(invocation, table, execution, "completed_at");
     }
@@ -346,6 +365,8 @@ static int run_execution_get(struct invocation *invocation)
     if (code != EXIT_CODE_OK)
         return code;
     code = show_execution(invocation, execution);
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE && rollout_counts(execution) != NULL)
+        code = rollout_describe(invocation, execution);
     cJSON_Delete(execution);
     return code;
 }
@@ -365,6 +386,12 @@ int show_execution_done(struct invocation *invocation, const cJSON *execution, c
         buffer_appendf(&line, " (%s)", reason);
     if (error != NULL)
         buffer_appendf(&line, ", %s", error);
+    if (error == NULL && member_int(rollout_counts(execution), "total", 0) > 0) {
+        buffer_append_string(&line, ", ");
+        rollout_append_counts(rollout_counts(execution), &line);
+    }
+    if (member_string(execution, "host") != NULL)
+        buffer_appendf(&line, ", on host %s", member_string(execution, "host"));
     text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
     buffer_append_char(&invocation->out, '\n');
     buffer_deinit(&line);
@@ -439,7 +466,9 @@ const struct command command_run_get = {
     .operands_max = 1,
     .run = run_execution_get,
     .summary = "Show a run, its attempts, and the beginning and end of its output",
-    .details = "Example:\n"
+    .details = "A run on many hosts is shown as a grid, with equal outputs grouped.\n"
+               "\n"
+               "Example:\n"
                "  chronosctl run get exec_01k5\n",
 };
 

@@ -7,6 +7,11 @@
 bool is_terminal(const cJSON *execution); /* also true for an unknown status, because waiting could never end */
 int get_execution(struct invocation *invocation, const char *id, cJSON **ret);
 int show_executions(struct invocation *invocation, const cJSON *rows); /* a table */
+/* Cells for a run or a host run: its duration so far; the most useful part of its result, such as "exit 3". */
+void add_elapsed_cell(struct invocation *invocation, struct table *table, const cJSON *execution);
+void add_result_cell(struct table *table, const cJSON *execution);
+/* Adds --host to the query, if it was given. */
+void append_host_filter(const struct invocation *invocation, struct buffer *path);
 /* Prints one line about a run: `run exec_... of job "x" <what>: failed (exit 3)`; in other formats the run
  * itself. */
 int show_execution_done(struct invocation *invocation, const cJSON *execution, const char *what);
@@ -16,7 +21,8 @@ int follow_runs(struct invocation *invocation, cJSON *answer, const char *what);
 /* Adds the time of this flag to the query, converted from the clock of this machine. *ret_ms stays unchanged if the
  * flag was not given. */
 int append_time_filter(struct invocation *invocation, const char *flag, struct buffer *path, int64_t *ret_ms);
-/* Waits at the server until the attempt has ended (0: the run), and passes on its output from `offset`. OK: it has, and
+/* Waits at the server until the attempt has ended (0: the run), and passes on its output from `offset`,
+ * with --host that of the host. OK: it has, and
  * all output was passed on. TIMEOUT: there was none for a while; ask again. Other: the server cannot do it, or the
  * connection was lost; poll instead. */
 enum status follow_output(struct invocation *invocation, const char *id, int64_t attempt, int64_t offset,

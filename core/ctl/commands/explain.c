@@ -6,6 +6,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/executions.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
@@ -19,6 +20,7 @@ static int ask(struct invocation *invocation, const char *reference, const char 
     struct buffer path;
     api_path(&path, "jobs", reference, "/explain");
     query_append(&path, "at", at);
+    append_host_filter(invocation, &path);
     int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, ret, NULL);
     buffer_deinit(&path);
     return code;
@@ -298,6 +300,7 @@ static int run_job_explain(struct invocation *invocation)
 
 static const struct flag explain_flags[] = {
     {"at", 0, FLAG_TEXT, "TIME", "such as \"yesterday 02:00\", in the job's time zone (default: latest due time)"},
+    {"host", 0, FLAG_TEXT, "HOST", "say what happened on this host"},
     END_OF_FLAGS,
 };
 

@@ -7,10 +7,11 @@
 #include "base/clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 
-enum { WAITING_MAX = 1000, LINE_MAX = 4096, CELL_WIDTH_MAX = 60 };
+enum { WAITING_MAX = 1000, LINE_MAX = 4096, CELL_WIDTH_MAX = 60, LOSSES_SHOWN = 5 };
 #define MINUTE_MS INT64_C(60000)
 
 /* --- reading --- */
@@ -156,6 +157,49 @@ static void append_cluster(const struct invocation *invocation, const cJSON *clu
     buffer_deinit(&text);
 }
 
+/* "web-[001-010] and 110 more (3m ago)" */
+static void write_loss(const cJSON *loss, struct buffer *text)
+{
+    const cJSON *names = cJSON_GetObjectItemCaseSensitive(loss, "hosts");
+    const int64_t more = member_int(loss, "count", 0) - cJSON_GetArraySize(names);
+    char since[RELATIVE_TEXT_SIZE] = "";
+    int64_t since_ms;
+    name_ranges_fold(names, text);
+    if (more > 0)
+        buffer_appendf(text, " and %" PRId64 " more", more);
+    if (member_time(loss, "since", &since_ms)) {
+        show_relative(since_ms, clock_system.wall_ms(clock_system.arg), since);
+        buffer_appendf(text, " (%s)", since);
+    }
+}
+
+static void append_hosts(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+{
+    static const char *const states[] = {"up", "lost", "draining", "paused"};
+    const cJSON *counts =
+        cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(attention, "counts"), "hosts");
+    const cJSON *loss;
+    struct buffer text;
+    int shown = 0;
+    if (member_int(counts, "all", 0) == 0)
+        return;
+    buffer_init(&text, LINE_MAX);
+    for (size_t i = 0; i < sizeof states / sizeof *states; i++)
+        if (i == 0 || member_int(counts, states[i], 0) > 0)
+            buffer_appendf(&text, "%s%" PRId64 " %s", i > 0 ? ", " : "", member_int(counts, states[i], 0), states[i]);
+    append_line(invocation, out, "Hosts:", member_int(counts, "lost", 0) > 0 ? CELL_BAD : CELL_PLAIN, &text);
+    cJSON_ArrayForEach(loss, cJSON_GetObjectItemCaseSensitive(attention, "lost_hosts")) {
+        buffer_clear(&text);
+        if (shown++ < LOSSES_SHOWN)
+            write_loss(loss, &text);
+        else
+            buffer_append_string(&text, "and more; see chronosctl host list --status lost");
+        if (shown <= LOSSES_SHOWN + 1)
+            append_line(invocation, out, "Lost:", CELL_BAD, &text);
+    }
+    buffer_deinit(&text);
+}
+
 static const char *reason_of(const cJSON *item)
 {
     return member_string(cJSON_GetObjectItemCaseSensitive(item, "health"), "reason");
@@ -248,6 +292,7 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     const cJSON *items = cJSON_GetObjectItemCaseSensitive(overview->attention, "attention"), *item;
     struct table table;
     append_cluster(invocation, overview->cluster, out);
+    append_hosts(invocation, overview->attention, out);
     append_counts(invocation, overview, out);
     if (cJSON_GetArraySize(items) == 0)
         return;

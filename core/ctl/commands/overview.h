@@ -1,4 +1,4 @@
-/* What `status` and `top` show: the leader, the nodes, the runs, and the jobs that need attention. */
+/* What `status` and `top` show: the leader, the nodes, the hosts, the runs, and the jobs that need attention. */
 #ifndef CHRONOS_CTL_COMMANDS_OVERVIEW_H
 #define CHRONOS_CTL_COMMANDS_OVERVIEW_H
 

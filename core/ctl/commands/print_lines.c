@@ -38,6 +38,7 @@ static int print_some(struct invocation *invocation, const char *execution, int6
     api_path(&path, "executions", execution, "/output");
     query_append(&path, "format", "lines");
     append_number(&path, "after", after);
+    append_host_filter(invocation, &path);
     if (attempt > 0)
         append_number(&path, "attempt", attempt);
     int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &answer, NULL);

@@ -7,6 +7,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
+#include "ctl/commands/host/rollout.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 
@@ -48,6 +49,7 @@ static int read_piece(struct invocation *invocation, struct following *following
     api_path(&path, "executions", following->id, "/output");
     append_number(&path, "offset", following->offset);
     append_number(&path, "limit", CHUNK_LIMIT);
+    append_host_filter(invocation, &path);
     if (following->attempt > 0)
         append_number(&path, "attempt", following->attempt);
     int code = rest_call(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &response);
@@ -76,9 +78,30 @@ static int read_present(struct invocation *invocation, struct following *followi
     return code;
 }
 
+/* The run, or with --host that host's run. */
+static int get_subject(struct invocation *invocation, const char *id, cJSON **ret)
+{
+    const char *host = arguments_text(&invocation->arguments, "host");
+    struct buffer path;
+    cJSON *answer = NULL;
+    if (host == NULL)
+        return get_execution(invocation, id, ret);
+    api_path(&path, "executions", id, "/hosts");
+    query_append(&path, "name", host);
+    int code = rest_list(invocation, path.data, "hosts", 1, &answer);
+    *ret = cJSON_DetachItemFromArray(cJSON_GetObjectItemCaseSensitive(answer, "hosts"), 0);
+    if (code == EXIT_CODE_OK && *ret == NULL) {
+        complain(NULL, "the run has no host \"%s\"; chronosctl run hosts %s lists them", host, id);
+        code = EXIT_CODE_NOT_FOUND;
+    }
+    cJSON_Delete(answer);
+    buffer_deinit(&path);
+    return code;
+}
+
 static int64_t newest_attempt(const cJSON *execution)
 {
-    int64_t newest = 0;
+    int64_t newest = member_int(execution, "attempts", 0); /* a host run has only the number */
     const cJSON *attempt;
     cJSON_ArrayForEach(attempt, cJSON_GetObjectItemCaseSensitive(execution, "attempts")) {
         int64_t number = member_int(attempt, "attempt", 0);
@@ -136,7 +159,7 @@ static int follow_step(struct invocation *invocation, struct following *followin
                        bool *ret_any)
 {
     cJSON *execution;
-    int code = get_execution(invocation, following->id, &execution);
+    int code = get_subject(invocation, following->id, &execution);
     if (code != EXIT_CODE_OK)
         return code;
     bool ended = is_terminal(execution);
@@ -176,12 +199,18 @@ static int follow(struct invocation *invocation, struct following *following)
 static int check_what_was_read(struct invocation *invocation, const struct following *following)
 {
     cJSON *execution;
-    int code = get_execution(invocation, following->id, &execution);
+    int code = get_subject(invocation, following->id, &execution);
     if (code != EXIT_CODE_OK)
         return code;
     int64_t written = member_int(execution, "output_bytes", 0), newest = newest_attempt(execution);
     bool is_newest = following->attempt == 0 || following->attempt == newest;
-    if (following->attempt > newest) {
+    const char *status = member_string(execution, "status");
+    if (rollout_counts(execution) != NULL) { /* it has no output of its own */
+        code = outputs_show(invocation, execution, OUTPUTS_WHOLE);
+    } else if (arguments_has(&invocation->arguments, "host") && following->offset == 0 && status != NULL &&
+               strcmp(status, "success") != 0) {
+        complain(NULL, "there is no output; the status on this host is %s", status);
+    } else if (following->attempt > newest) {
         complain(NULL, "there is no attempt %" PRId64 ": the newest is %" PRId64, following->attempt, newest);
         code = EXIT_CODE_REFUSED;
     } else if (is_newest && written > following->offset) {
@@ -198,6 +227,9 @@ static int run_execution_output(struct invocation *invocation)
     int code = resolve_execution(invocation, invocation->arguments.operands[0], following.id);
     if (code != EXIT_CODE_OK)
         return code;
+    const char *host = arguments_text(&invocation->arguments, "host");
+    if (host != NULL && (host[0] == '\0' || strpbrk(host, "*?,[") != NULL))
+        return complain_usage("--host takes one name; without it, you get the outputs of all hosts");
     if (arguments_switch(&invocation->arguments, "timestamps", false))
         return arguments_switch(&invocation->arguments, "follow", false)
                    ? complain_usage("--timestamps and --follow exclude each other")
@@ -214,6 +246,7 @@ static int run_execution_output(struct invocation *invocation)
 
 static const struct flag output_flags[] = {
     {"follow", 'f', FLAG_SWITCH, NULL, "follow the output until the run ends, through all attempts"},
+    {"host", 0, FLAG_TEXT, "HOST", "output of this host (default: of all hosts of the run, grouped)"},
     {"attempt", 0, FLAG_NUMBER, "N", "output of this attempt (default: the newest)"},
     {"timestamps", 't', FLAG_SWITCH, NULL, "start each line with the time when it was written"},
     END_OF_FLAGS,
@@ -232,5 +265,6 @@ const struct command command_run_output = {
                "\n"
                "Examples:\n"
                "  chronosctl run output exec_01k5 > report.txt\n"
-               "  chronosctl run output -f exec_01k5\n",
+               "  chronosctl run output -f exec_01k5\n"
+               "  chronosctl run output -f exec_01k5 --host web-7\n",
 };

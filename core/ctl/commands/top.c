@@ -41,6 +41,8 @@ static int show_values(struct invocation *invocation, struct overview *overview)
                                 cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "attention"));
     (void)cJSON_AddItemToObject(all, "notifiers",
                                 cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "notifiers"));
+    (void)cJSON_AddItemToObject(all, "lost_hosts",
+                                cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "lost_hosts"));
     int code = invocation_show(invocation, all);
     cJSON_Delete(all);
     return code;
@@ -262,7 +264,7 @@ const struct command command_status = {
     .name = "status",
     .operands = "",
     .run = run_status,
-    .summary = "Show whether anything is wrong: leader, nodes, runs, jobs",
+    .summary = "Show whether anything is wrong: leader, nodes, hosts, runs, jobs",
     .details =
         "The list has the jobs that failed, were missed, or run far too long: at most 10. A run is late after waiting 10 s.\n"
         "\n"

@@ -9,6 +9,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
+#include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
@@ -140,11 +141,13 @@ static int wait_for_end(struct invocation *invocation, cJSON *runs, int index)
     bool is_polling = false;
     while (!is_terminal(run)) {
         cJSON *next;
-        if (is_polling)
+        const bool is_rollout = rollout_counts(run) != NULL;
+        if (is_polling && !is_rollout)
             pause_ms = poll_pause(pause_ms);
-        else
+        else if (!is_rollout)
             is_polling = follow_output(invocation, id, reported + 1, INT64_MAX, ignore_piece, NULL) != STATUS_TIMEOUT;
-        int code = get_execution(invocation, id, &next);
+        int code = is_rollout ? rollout_wait(invocation, id, &(struct rollout_wait){.is_interrupted = NULL}, &next)
+                              : get_execution(invocation, id, &next);
         if (code != EXIT_CODE_OK)
             return code;
         (void)cJSON_ReplaceItemInArray(runs, index, next); /* the index exists */
@@ -224,8 +227,12 @@ static int show_runs(struct invocation *invocation, const cJSON *runs, const cha
         const char *node = member_string(run, "node_id");
         (void)snprintf(where, sizeof where, "on %s %s", node != NULL ? node : "no node", what);
         code = code == EXIT_CODE_OK ? show_execution_done(invocation, run, count > 1 ? where : what) : code;
-        if (with_output && invocation->format == FORMAT_TABLE)
+        if (!with_output || invocation->format != FORMAT_TABLE)
+            continue;
+        if (rollout_counts(run) == NULL)
             show_output(invocation, run);
+        else if (code == EXIT_CODE_OK)
+            code = outputs_show(invocation, run, OUTPUTS_WHOLE);
     }
     return code;
 }
@@ -302,7 +309,11 @@ static int run_execution_replay(struct invocation *invocation)
     if (code != EXIT_CODE_OK)
         return code;
     api_path(&path, "executions", id, dry_run ? "/replay?dry_run=true" : "/replay");
-    const char *body = arguments_switch(arguments, "no-dependents", false) ? "{\"dependents\": false}" : NULL;
+    static const char *const bodies[2][2] = {
+        {NULL, "{\"dependents\": false}"},
+        {"{\"hosts\": \"failed\"}", "{\"hosts\": \"failed\", \"dependents\": false}"}};
+    const char *body =
+        bodies[arguments_switch(arguments, "failed-hosts", false)][arguments_switch(arguments, "no-dependents", false)];
     const struct request request = {
         .method = "POST", .path = path.data, .body = body, .repeatable = dry_run, .once = !dry_run};
     code = rest_json(invocation, NULL, &request, &answer, NULL);
@@ -347,6 +358,7 @@ const struct command command_job_trigger = {
 
 static const struct flag replay_flags[] = {
     {"dry-run", 0, FLAG_SWITCH, NULL, "show what would run, start nothing"},
+    {"failed-hosts", 0, FLAG_SWITCH, NULL, "only on the hosts where the run did not succeed"},
     NO_DEPENDENTS_FLAG,
     WAIT_FLAG,
     END_OF_FLAGS,

@@ -1,8 +1,10 @@
 #include "ctl/terminal/terminal.h"
 
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -56,4 +58,18 @@ bool prompt_password(const char *prompt, char out[PROMPT_SIZE])
     if (caught != 0)
         (void)raise(caught);
     return is_read;
+}
+
+bool prompt_confirm(const char *format, ...)
+{
+    char answer[16] = "";
+    va_list args;
+    va_start(args, format);
+    (void)vfprintf(stderr, format, args);
+    va_end(args);
+    (void)fputs(" [y/N] ", stderr);
+    if (fgets(answer, sizeof answer, stdin) == NULL)
+        return false;
+    answer[strcspn(answer, "\r\n")] = '\0';
+    return strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0;
 }

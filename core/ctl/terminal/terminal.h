@@ -1,4 +1,4 @@
-/* Password prompts and output files. */
+/* Prompts and output files. */
 #ifndef CHRONOS_CTL_TERMINAL_TERMINAL_H
 #define CHRONOS_CTL_TERMINAL_TERMINAL_H
 
@@ -16,6 +16,9 @@ enum { PROMPT_SIZE = PASSWORD_MAX + 2 }; /* one more byte detects a password tha
 /* Reads one line without its end. On a terminal it shows `prompt`, and nothing of what is typed; otherwise it reads
  * standard input. False: there is no password, or it is too long, and the reason was reported. */
 bool prompt_password(const char *prompt, char out[PROMPT_SIZE]);
+
+/* Asks on standard error, adds " [y/N] ", and reads standard input. Escapes nothing. True: the answer is yes. */
+bool prompt_confirm(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* --- target.c --- */
 

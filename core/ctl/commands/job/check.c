@@ -3,9 +3,11 @@
 
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/manifest/send.h"
 #include "ctl/migrate/jobs.h"
+#include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "sandbox/obstacles.h"
@@ -156,6 +158,86 @@ static bool check_placement(const struct checking *checking, const cJSON *job, b
     return is_here;
 }
 
+/* --- hosts --- */
+
+static bool has_text(const cJSON *list, const char *text)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach(item, list)
+        if (is_text(item, text))
+            return true;
+    return false;
+}
+
+static bool is_for_job(const cJSON *job, const cJSON *host)
+{
+    const cJSON *scope = member(member(job, "placement"), "for"), *tag;
+    if (scope == NULL)
+        return true;
+    cJSON_ArrayForEach(tag, member(host, "for"))
+        if (!is_text(member(scope, tag->string), cJSON_GetStringValue(tag)))
+            return false;
+    return cJSON_GetArraySize(member(host, "for")) > 0;
+}
+
+static bool allows(const cJSON *job, const cJSON *host)
+{
+    const char *user = member_string(member(job, "config"), "user");
+    return has_text(member(host, "executors"), member_string(job, "executor")) &&
+           (user == NULL || !is_text(member(job, "executor"), "shell") || has_text(member(host, "users"), user) ||
+            has_text(member(host, "users"), "*"));
+}
+
+static void judge_hosts(const cJSON *job, const cJSON *hosts, cJSON *result)
+{
+    cJSON *refusing = cJSON_CreateArray();
+    const cJSON *host;
+    struct buffer names;
+    int count = 0;
+    cJSON_ArrayForEach(host, hosts) {
+        count += is_for_job(job, host);
+        if (is_for_job(job, host) && !allows(job, host)) /* cJSON accepts NULL; without memory, less is shown */
+            (void)cJSON_AddItemToArray(refusing, cJSON_CreateString(member_string(host, "name")));
+    }
+    buffer_init(&names, LINE_BYTES_MAX / 2);
+    name_ranges_fold(refusing, &names);
+    const bool needs_each = member_true(member(job, "placement"), "all") || cJSON_GetArraySize(refusing) == count;
+    if (count == 0)
+        add(result, "problems", "no host matches its placement; see chronosctl host list");
+    else if (cJSON_GetArraySize(refusing) > 0)
+        add(result, needs_each ? "problems" : "warnings", "agent.yaml does not allow its user or executor on %s",
+            names.size > 0 ? names.data : "many hosts");
+    else
+        add(result, "warnings", "not checked: its programs and files on the hosts");
+    buffer_deinit(&names);
+    cJSON_Delete(refusing);
+}
+
+static int check_hosts(const struct checking *checking, const cJSON *job, cJSON *result)
+{
+    struct buffer path, key;
+    const cJSON *tag;
+    cJSON *answer = NULL;
+    api_path(&path, "hosts", NULL, NULL);
+    host_query_patterns(&path, job_hosts(job));
+    buffer_init(&key, LINE_BYTES_MAX);
+    cJSON_ArrayForEach(tag, member(member(job, "placement"), "tags")) {
+        buffer_clear(&key);
+        buffer_appendf(&key, "tag.%s", tag->string);
+        if (cJSON_IsString(tag) && key.failed == STATUS_OK)
+            query_append(&path, key.data, tag->valuestring);
+    }
+    const int code = rest_list(checking->invocation, path.data, "hosts", 0, &answer);
+    if (code == EXIT_CODE_OK)
+        judge_hosts(job, member(answer, "hosts"), result);
+    else
+        add(result, "problems", "the server did not list its hosts");
+    cJSON_Delete(answer);
+    buffer_deinit(&key);
+    buffer_deinit(&path);
+    return code;
+}
+
 /* --- the start of a command --- */
 
 static void read_trial(const cJSON *trial, cJSON *result)
@@ -252,6 +334,8 @@ static int check_job(struct checking *checking, const struct manifest_item *item
     check_document(checking, item->json, job, result);
     if (member(job, "executor") == NULL) /* it reports by ping */
         return EXIT_CODE_OK;
+    if (job_hosts(job) != NULL)
+        return check_hosts(checking, job, result);
     bool is_here = check_placement(checking, job, is_command, result);
     if (!is_command)
         return check_other(checking, item, job, is_here, result);
@@ -364,7 +448,8 @@ const struct command command_job_check = {
     .details =
         "Checks each job as job apply does, and that it is enabled and has a node. For a command, the node you ask also checks\n"
         "the user, working directory, programs, output files and its sandbox. It cannot see what a script does. The exit\n"
-        "code is 1 if a job cannot start; -o name lists these jobs.\n"
+        "code is 1 if a job cannot start; -o name lists these jobs. For a job on hosts it checks only that they allow its\n"
+        "user and executor.\n"
         "\n"
         "Example:\n"
         "  chronosctl job check -f jobs.yaml && chronosctl job apply -f jobs.yaml\n",

@@ -180,7 +180,7 @@ static int create_from_flags(struct invocation *invocation)
     int code = check_complete(&invocation->arguments);
     if (code != EXIT_CODE_OK)
         return code;
-    if (job_flags_document(&invocation->arguments, &job, &err) != STATUS_OK)
+    if (job_flags_document(&invocation->arguments, false, &job, &err) != STATUS_OK)
         return complain_input(&err);
     if (job_flags_executor(&invocation->arguments, &executor, &err) != STATUS_OK) {
         cJSON_Delete(job);
@@ -322,18 +322,36 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
     return code;
 }
 
+/* For a job on hosts, --placement all must mean all of its hosts, and not all nodes. */
+static int ask_for_hosts(struct invocation *invocation, const char *reference, bool *ret_has_hosts)
+{
+    struct buffer path;
+    cJSON *job = NULL;
+    api_path(&path, "jobs", reference, NULL);
+    int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &job, NULL);
+    *ret_has_hosts = job_hosts(job) != NULL;
+    cJSON_Delete(job);
+    buffer_deinit(&path);
+    return code;
+}
+
 static int update_from_flags(struct invocation *invocation, const char *reference)
 {
     struct executor_flags executor;
     struct error err;
     cJSON *patch;
-    if (job_flags_document(&invocation->arguments, &patch, &err) != STATUS_OK)
+    bool has_hosts = false;
+    int code = job_flags_have_placement(&invocation->arguments) ? ask_for_hosts(invocation, reference, &has_hosts)
+                                                                : EXIT_CODE_OK;
+    if (code != EXIT_CODE_OK)
+        return code;
+    if (job_flags_document(&invocation->arguments, has_hosts, &patch, &err) != STATUS_OK)
         return complain_input(&err);
     if (job_flags_executor(&invocation->arguments, &executor, &err) != STATUS_OK) {
         cJSON_Delete(patch);
         return complain_input(&err);
     }
-    int code = place_bounds(invocation, reference, patch);
+    code = place_bounds(invocation, reference, patch);
     if (code == EXIT_CODE_OK)
         code = send_patch(invocation, reference, patch, &executor);
     executor_flags_deinit(&executor);
@@ -390,6 +408,7 @@ const struct command command_job_create = {
         "Examples:\n"
         "  chronosctl job create --name nightly --schedule '0 4 * * *' --timezone Europe/Berlin --command 'make report'\n"
         "  chronosctl job create --name ping --schedule '@every 30s' --webhook https://example.com/ping --method POST\n"
+        "  chronosctl job create --name trim --schedule @weekly --command 'fstrim -a' --hosts 'web-*' --placement all\n"
         "  chronosctl job create -f jobs.yaml --dry-run\n"
         "\n"
         "A file holds one job, a list of jobs, or \"jobs:\" with a list. YAML files may have several documents:\n"
@@ -408,7 +427,7 @@ const struct command command_job_update = {
     .run = run_job_update,
     .summary = "Change the given fields of a job",
     .details =
-        "All other fields stay as they are. --tag, --placement-tag, --env and --header add to the current values.\n"
+        "All other fields stay as they are. --tag, --placement-tag, --host-tag, --env and --header add to the current values.\n"
         "If --command, --webhook or --executor change the executor, the options of the old one are deleted.\n"
         "\n"
         "Examples:\n"

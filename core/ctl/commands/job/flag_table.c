@@ -36,6 +36,9 @@ static const struct flag layout[] = {
     FROM("on-node-loss"),
     FROM("tag"),
     {"placement-tag", 0, FLAG_LIST, "KEY=VALUE", "only nodes with this tag; repeatable, then nodes with all of them"},
+    {"hosts", 0, FLAG_LIST, "HOSTS", "run on one of these hosts, or with --placement all on each; '': on nodes again"},
+    {"host-tag", 0, FLAG_LIST, "KEY=VALUE", "only hosts with this tag; repeatable; without --hosts, of all hosts"},
+    {"for", 0, FLAG_LIST, "KEY=VALUE", "only hosts that are for this scope; repeatable (default: the token's scope)"},
     FROM("description"),
     {"enabled", 0, FLAG_SWITCH, NULL, "run the job by its schedule (default)"},
     {"disabled", 0, FLAG_SWITCH, NULL, "run the job only when it is triggered"},
@@ -107,6 +110,9 @@ void job_flag_field(const char *flag, char out[JOB_FLAG_FIELD_SIZE])
         const char *flag, *field;
     } others[] = {
         {"placement-tag", "/placement/tags"},
+        {"hosts", "/placement/hosts"},
+        {"host-tag", "/placement/tags"},
+        {"for", "/placement/for"},
         {"command", "/config/command"},
         {"env", "/config/env"},
         {"user", "/config/user"},

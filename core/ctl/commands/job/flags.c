@@ -111,26 +111,6 @@ static enum status put_pairs(const struct arguments *arguments, const char *flag
     return put(parent, key, object, err);
 }
 
-/* --placement takes a word, --placement-tag a tag of the node. Of the words only `all` can be combined with tags. */
-static enum status put_placement(const struct arguments *arguments, cJSON *job, struct error *err)
-{
-    const char *word = arguments_text(arguments, "placement");
-    if (!arguments_has(arguments, "placement-tag"))
-        return put_text(arguments, "placement", job, "placement", err);
-    if (word != NULL && strcmp(word, "all") != 0)
-        return error_set(err, STATUS_INVALID, "--placement %s and --placement-tag exclude each other", word);
-    cJSON *placement = cJSON_CreateObject();
-    enum status status = placement == NULL ? no_memory(err) : STATUS_OK;
-    if (status == STATUS_OK && word != NULL)
-        status = put(placement, "all", cJSON_CreateBool(true), err);
-    if (status == STATUS_OK)
-        status = put_pairs(arguments, "placement-tag", '=', placement, "tags", err);
-    if (status == STATUS_OK)
-        return put(job, "placement", placement, err);
-    cJSON_Delete(placement);
-    return status;
-}
-
 static enum status put_enabled(const struct arguments *arguments, cJSON *job, struct error *err)
 {
     bool enabled = arguments_has(arguments, "enabled"), disabled = arguments_has(arguments, "disabled");
@@ -185,10 +165,22 @@ static enum status put_names(const struct arguments *arguments, const char *flag
     return put(job, field + 1, list, err);
 }
 
-/* Fields that put_placement() and job_flags_executor() write. */
+/* Fields that job_flags_placement() and job_flags_executor() write. */
 static bool is_composed(const char *field)
 {
     return strncmp(field, "/config", 7) == 0 || strcmp(field, "/executor") == 0 || strcmp(field, "/placement") == 0;
+}
+
+/* A number of hosts, or a text such as "10%". An empty value removes the limit. */
+static enum status put_share(const struct arguments *arguments, const char *flag, cJSON *object, const char *key,
+                             struct error *err)
+{
+    const char *text = arguments_text(arguments, flag);
+    if (text[0] == '\0')
+        return put(object, key, cJSON_CreateNull(), err);
+    if (text[strspn(text, "0123456789")] == '\0' && strlen(text) < 10)
+        return put(object, key, cJSON_CreateNumber(strtod(text, NULL)), err);
+    return put_text(arguments, flag, object, key, err);
 }
 
 /* A text, duration or number, which stands in its field as it was given. */
@@ -211,6 +203,8 @@ static enum status put_value(const struct arguments *arguments, const struct fla
         return put(object, key, cJSON_CreateNumber((double)arguments_number(arguments, flag->name, 0)), err);
     if (flag->kind == FLAG_DECIMAL)
         return put(object, key, cJSON_CreateNumber(arguments_decimal(arguments, flag->name, 0)), err);
+    if (flag->kind == FLAG_TEXT && strcmp(field, "/rollout") == 0)
+        return put_share(arguments, flag->name, object, key, err);
     return put_text(arguments, flag->name, object, key, err);
 }
 
@@ -225,12 +219,18 @@ enum status job_flags_tags(const struct arguments *arguments, cJSON *object, str
     return job_flags_pairs(arguments, "tag", object, "tags", err);
 }
 
-enum status job_flags_document(const struct arguments *arguments, cJSON **ret, struct error *err)
+enum status job_flags_values(const struct arguments *arguments, cJSON *job, struct error *err)
 {
-    cJSON *job = cJSON_CreateObject();
-    enum status status = job != NULL ? STATUS_OK : no_memory(err);
+    enum status status = STATUS_OK;
     for (const struct flag *flag = arguments->command->flags; flag->name != NULL && status == STATUS_OK; flag++)
         status = put_value(arguments, flag, job, err);
+    return status;
+}
+
+enum status job_flags_document(const struct arguments *arguments, bool had_hosts, cJSON **ret, struct error *err)
+{
+    cJSON *job = cJSON_CreateObject();
+    enum status status = job != NULL ? job_flags_values(arguments, job, err) : no_memory(err);
     if (status == STATUS_OK)
         status = put_schedule(arguments, job, err);
     if (status == STATUS_OK)
@@ -241,7 +241,7 @@ enum status job_flags_document(const struct arguments *arguments, cJSON **ret, s
     if (status == STATUS_OK)
         status = put_names(arguments, "depends-on", job, err);
     if (status == STATUS_OK)
-        status = put_placement(arguments, job, err);
+        status = job_flags_placement(arguments, had_hosts, job, err);
     if (status == STATUS_OK)
         status = put_enabled(arguments, job, err);
     if (status == STATUS_OK)

@@ -17,8 +17,14 @@ struct executor_flags {
 };
 
 /* The members that the flags set, without those of the executor. An error for flags that contradict each other, or when
- * out of memory. */
-must_use enum status job_flags_document(const struct arguments *arguments, cJSON **ret, struct error *err);
+ * out of memory. `had_hosts`: they patch a job that has placement.hosts. */
+must_use enum status job_flags_document(const struct arguments *arguments, bool had_hosts, cJSON **ret,
+                                        struct error *err);
+/* Parts of job_flags_document: the flags whose value stands in a field as it was given; and the placement. */
+must_use enum status job_flags_values(const struct arguments *arguments, cJSON *job, struct error *err);
+must_use enum status job_flags_placement(const struct arguments *arguments, bool had_hosts, cJSON *job,
+                                         struct error *err);
+bool job_flags_have_placement(const struct arguments *arguments);
 must_use enum status job_flags_executor(const struct arguments *arguments, struct executor_flags *ret,
                                         struct error *err);
 void executor_flags_deinit(struct executor_flags *flags);

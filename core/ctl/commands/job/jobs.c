@@ -10,6 +10,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -57,12 +58,18 @@ static void append_schedule(const cJSON *schedule, struct buffer *out)
         buffer_appendf(out, "%s%s", out->size > 0 ? "; " : "", cJSON_IsString(member) ? member->valuestring : "?");
 }
 
-static void append_tags(const cJSON *tags, struct buffer *out)
+void append_tags(const cJSON *tags, struct buffer *out)
 {
     const cJSON *tag;
     cJSON_ArrayForEach(tag, tags)
         buffer_appendf(out, "%s%s=%s", out->size > 0 ? "," : "", tag->string,
                        cJSON_IsString(tag) ? tag->valuestring : "?");
+}
+
+const cJSON *job_hosts(const cJSON *job)
+{
+    const cJSON *hosts = cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(job, "placement"), "hosts");
+    return cJSON_IsArray(hosts) ? hosts : NULL;
 }
 
 int show_item_done(struct invocation *invocation, enum kind kind, const cJSON *item, const char *what)
@@ -256,7 +263,8 @@ static bool is_time(const char *name)
 {
     size_t size = strlen(name);
     return strcmp(name, "next_run") == 0 || strcmp(name, "last_run") == 0 || strcmp(name, "from") == 0 ||
-           strcmp(name, "until") == 0 || (size > 3 && strcmp(name + size - 3, "_at") == 0);
+           strcmp(name, "until") == 0 || strcmp(name, "since") == 0 ||
+           (size > 3 && strcmp(name + size - 3, "_at") == 0);
 }
 
 static void append_health(const cJSON *health, struct buffer *out)
@@ -325,8 +333,10 @@ void append_member(struct invocation *invocation, const cJSON *member)
         append_exact_time(invocation, string, &text);
     else if (strcmp(member->string, "schedule") == 0)
         append_schedule(member, &text);
-    else if (strcmp(member->string, "tags") == 0)
+    else if (strcmp(member->string, "tags") == 0 || strcmp(member->string, "for") == 0)
         append_tags(member, &text);
+    else if (strcmp(member->string, "hosts") == 0 && cJSON_HasObjectItem(member, "total"))
+        rollout_append_counts(member, &text);
     else if (strcmp(member->string, "health") == 0 && cJSON_IsObject(member))
         append_health(member, &text);
     else if (strcmp(member->string, "open_runs") == 0)

@@ -2,16 +2,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include "base/scalar.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/job/apply.h"
 #include "ctl/terminal/show.h"
+#include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
-
-enum { ANSWER_SIZE = 16 };
 
 /* --- which jobs --- */
 
@@ -105,16 +103,8 @@ static void show_job(struct invocation *invocation, const cJSON *job, const char
 
 static bool is_confirmed(int count, const char *server)
 {
-    char answer[ANSWER_SIZE] = "";
-    if (count == 1)
-        (void)fprintf(stderr, "Delete this job on %s, and apply the files? [y/N] ", server);
-    else
-        (void)fprintf(stderr, "Delete these %d jobs on %s, and apply the files? [y/N] ", count, server);
-    (void)fflush(stderr);
-    if (fgets(answer, sizeof answer, stdin) == NULL)
-        return false;
-    answer[strcspn(answer, "\r\n")] = '\0';
-    return strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0;
+    return count == 1 ? prompt_confirm("Delete this job on %s, and apply the files?", server)
+                      : prompt_confirm("Delete these %d jobs on %s, and apply the files?", count, server);
 }
 
 static int ask(const struct invocation *invocation, const cJSON *jobs)

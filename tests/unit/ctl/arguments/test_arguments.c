@@ -61,6 +61,9 @@ static void test_commands(void **state)
         {"job|--wait|trigger|x", &command_job_trigger},
         {"-o|json|job|get|x", &command_job_get},
         {"--tag|a=b|job|list", &command_job_list},
+        {"host|token|create|web", &command_host_token_create},
+        {"hosts|tokens|-o|json|list", &command_host_token_list},
+        {"host|run|token|--|ls|-l", &command_host_run},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct arguments arguments = parsed(cases[i].line);
@@ -173,6 +176,10 @@ static void test_refused(void **state)
     assert_refused("run|lst", "did you mean \"list\"?");
     assert_refused("job|pause", "see chronosctl pause --help");
     assert_refused("list", "unknown command \"list\"; see chronosctl --help");
+    assert_refused("host|token", "host token needs a command: create, list, revoke");
+    assert_refused("host|key|renew", "unknown command \"renew\"; host key has: get, rotate");
+    assert_refused("host|token|create", "host token create needs NAME");
+    assert_refused("host|add|web-1", "did you mean \"host token create\"?");
     assert_refused("job|ls", "did you mean \"job list\"?");
     assert_refused("token|delete|ci", "did you mean \"token revoke\"?");
     assert_refused("job|list|--tga|x", "unknown flag --tga; did you mean --tag?");

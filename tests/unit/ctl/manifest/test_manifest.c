@@ -242,7 +242,7 @@ static void assert_flags(const char *line, const char *document, const char *sho
     struct buffer out;
     struct error err;
     cJSON *job;
-    if (job_flags_document(&arguments, &job, &err) != STATUS_OK)
+    if (job_flags_document(&arguments, false, &job, &err) != STATUS_OK)
         fail_msg("%s: %s", line, err.message);
     if (job_flags_executor(&arguments, &executor, &err) != STATUS_OK)
         fail_msg("%s: %s", line, err.message);
@@ -293,6 +293,11 @@ static void test_flags(void **state)
         "\"depends_on\":[\"a\",{\"job\":\"b\",\"on\":\"fail\"}]}",
         NULL, NULL);
     assert_flags("--exclude||--jitter|1m", "{\"jitter\":\"1m\",\"exclude\":[]}", NULL, NULL);
+    assert_flags("--hosts|web-*,db-[1-2]|--hosts|x|--placement|all",
+                 "{\"placement\":{\"hosts\":[\"web-*\",\"db-1\",\"db-2\",\"x\"],\"all\":true}}", NULL, NULL);
+    assert_flags("--host-tag|role=web|--for|team=a",
+                 "{\"placement\":{\"hosts\":[\"*\"],\"tags\":{\"role\":\"web\"},\"for\":{\"team\":\"a\"}}}", NULL,
+                 NULL);
     assert_flags("--enabled=false", "{\"enabled\":false}", NULL, NULL);
     assert_flags("--disabled=false", "{\"enabled\":true}", NULL, NULL);
 }
@@ -304,7 +309,7 @@ static void assert_flags_refused(const char *line, const char *message)
     struct executor_flags executor;
     struct error err = {.code = STATUS_OK};
     cJSON *job = NULL;
-    enum status status = job_flags_document(&arguments, &job, &err);
+    enum status status = job_flags_document(&arguments, false, &job, &err);
     if (status == STATUS_OK)
         status = job_flags_executor(&arguments, &executor, &err);
     if (status == STATUS_OK)
@@ -330,6 +335,9 @@ static void test_flags_refused(void **state)
     assert_flags_refused("--command|a|--webhook|b", "exclude each other");
     assert_flags_refused("--placement|any|--placement-tag|a=b", "exclude each other");
     assert_flags_refused("--placement|leader|--placement-tag|a=b", "--placement leader and --placement-tag");
+    assert_flags_refused("--hosts||--placement|all", "--hosts is empty");
+    assert_flags_refused("--hosts|a|--placement|leader", "not for hosts");
+    assert_flags_refused("--for|team=a", "need hosts");
     assert_flags_refused("--command|a|--executor|b", "exclude each other");
     assert_flags_refused("--command|a|--method|GET", "--method goes with --webhook");
     assert_flags_refused("--webhook|a|--env|A=1", "--env goes with --command");

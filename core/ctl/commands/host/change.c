@@ -1,0 +1,245 @@
+/* host edit, drain and remove. */
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ctl/commands/commands.h"
+#include "ctl/commands/executions.h"
+#include "ctl/commands/host/host.h"
+#include "ctl/commands/job/flags.h"
+#include "ctl/terminal/name_ranges.h"
+#include "ctl/terminal/show.h"
+#include "ctl/terminal/terminal.h"
+#include "ctl/terminal/text.h"
+
+/* `host "web-1"`, or "20 hosts (web-[01-20])" */
+static void append_subject(const cJSON *names, struct buffer *out)
+{
+    const int count = cJSON_GetArraySize(names);
+    struct buffer folded;
+    buffer_init(&folded, OUT_BYTES_MAX);
+    name_ranges_fold(names, &folded);
+    if (count == 1)
+        buffer_append_string(out, "host \"");
+    else
+        buffer_appendf(out, "%d hosts (", count);
+    text_append_safe(out, folded.data, folded.size, TEXT_ONE_LINE);
+    buffer_append_char(out, count == 1 ? '"' : ')');
+    buffer_deinit(&folded);
+}
+
+static int show_changed(struct invocation *invocation, const cJSON *names, const cJSON *answer, const char *what)
+{
+    if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
+        return invocation_show(invocation, answer);
+    if (invocation->format == FORMAT_NAME) {
+        host_append_names(invocation, names, NULL);
+    } else if (names->child != NULL) {
+        append_subject(names, &invocation->out);
+        buffer_appendf(&invocation->out, " %s\n", what);
+    }
+    return EXIT_CODE_OK;
+}
+
+/* Patches each host, or with `patch` NULL removes it. Stops at the first error, and reports the hosts before it. */
+static int change_each(struct invocation *invocation, cJSON *names, const cJSON *patch, const char *what)
+{
+    cJSON *answer = cJSON_CreateObject(), *hosts = cJSON_AddArrayToObject(answer, "hosts"), *name = names->child;
+    int code = hosts != NULL ? EXIT_CODE_OK : host_no_memory();
+    while (name != NULL && code == EXIT_CODE_OK) {
+        cJSON *host = NULL;
+        code = host_call(invocation, patch != NULL ? "PATCH" : "DELETE", "hosts", name->valuestring, NULL, patch,
+                         patch != NULL ? &host : NULL);
+        if (code != EXIT_CODE_OK)
+            break;
+        if (host == NULL)
+            (void)cJSON_AddStringToObject(host = cJSON_CreateObject(), "name", name->valuestring);
+        (void)cJSON_AddItemToArray(hosts, host); /* cJSON accepts NULL; without memory, less is shown */
+        name = name->next;
+    }
+    for (cJSON *next; name != NULL; name = next) {
+        next = name->next;
+        cJSON_Delete(cJSON_DetachItemViaPointer(names, name));
+    }
+    const int shown = show_changed(invocation, names, answer, what);
+    cJSON_Delete(answer);
+    return code != EXIT_CODE_OK ? code : shown;
+}
+
+/* --- edit --- */
+
+static int fill_edit(const struct arguments *arguments, cJSON *patch)
+{
+    const char *key, *scope = arguments_text(arguments, "for");
+    struct error err;
+    size_t cursor = 0;
+    if (job_flags_tags(arguments, patch, &err) != STATUS_OK)
+        return complain_usage("%s", err.message);
+    while ((key = arguments_next(arguments, "remove-tag", &cursor)) != NULL) {
+        cJSON *tags = cJSON_GetObjectItemCaseSensitive(patch, "tags");
+        if (strchr(key, '=') != NULL)
+            return complain_usage("--remove-tag %s: write only the key", key);
+        if (cJSON_GetObjectItemCaseSensitive(tags, key) != NULL)
+            return complain_usage("the tag \"%s\" is given twice", key);
+        if (cJSON_AddNullToObject(tags != NULL ? tags : cJSON_AddObjectToObject(patch, "tags"), key) == NULL)
+            return host_no_memory();
+    }
+    if (scope != NULL && scope[0] == '\0')
+        return cJSON_AddNullToObject(patch, "for") != NULL ? EXIT_CODE_OK : host_no_memory();
+    if (job_flags_pairs(arguments, "for", patch, "for", &err) != STATUS_OK)
+        return complain_usage("%s", err.message);
+    return patch->child != NULL ? EXIT_CODE_OK : complain_usage("host edit needs --tag, --remove-tag or --for");
+}
+
+static int run_host_edit(struct invocation *invocation)
+{
+    cJSON *patch = cJSON_CreateObject(), *names = NULL;
+    int code = patch != NULL ? fill_edit(&invocation->arguments, patch) : host_no_memory();
+    if (code == EXIT_CODE_OK)
+        code = host_select(invocation, false, &names, NULL);
+    if (code == EXIT_CODE_OK)
+        code = change_each(invocation, names, patch, "updated");
+    cJSON_Delete(names);
+    cJSON_Delete(patch);
+    return code;
+}
+
+/* --- drain --- */
+
+static int wait_until_idle(struct invocation *invocation, const char *name)
+{
+    for (int64_t pause_ms = 0;; pause_ms = poll_pause(pause_ms)) {
+        cJSON *host = NULL;
+        const int code = host_call(invocation, "GET", "hosts", name, NULL, NULL, &host);
+        const int64_t running = member_int(host, "running", 0);
+        cJSON_Delete(host);
+        if (code != EXIT_CODE_OK || running == 0)
+            return code;
+        if (pause_ms == 0)
+            complain(NULL, "waiting for %" PRId64 " %s on %s; chronosctl host runs %s shows %s", running,
+                     running == 1 ? "run" : "runs", name, name, running == 1 ? "it" : "them");
+    }
+}
+
+static int run_host_drain(struct invocation *invocation)
+{
+    const bool is_undone = arguments_switch(&invocation->arguments, "undo", false);
+    const bool waits = arguments_switch(&invocation->arguments, "wait", false);
+    if (is_undone && waits)
+        return complain_usage("--undo and --wait exclude each other");
+    cJSON *patch = cJSON_CreateObject(), *names = NULL;
+    int code = cJSON_AddBoolToObject(patch, "draining", !is_undone) != NULL
+                   ? host_select(invocation, true, &names, NULL)
+                   : host_no_memory();
+    if (code == EXIT_CODE_OK)
+        code = change_each(invocation, names, patch,
+                           is_undone ? "will get new runs again" : "will get no new runs until host drain --undo");
+    if (code == EXIT_CODE_OK)
+        code = invocation_print(invocation);
+    for (const cJSON *name = waits && names != NULL ? names->child : NULL; name != NULL && code == EXIT_CODE_OK;
+         name = name->next)
+        code = wait_until_idle(invocation, name->valuestring);
+    cJSON_Delete(names);
+    cJSON_Delete(patch);
+    return code;
+}
+
+/* --- remove --- */
+
+static int confirm_removal(const cJSON *names)
+{
+    struct buffer subject;
+    int code = EXIT_CODE_OK;
+    buffer_init(&subject, OUT_BYTES_MAX);
+    append_subject(names, &subject);
+    if (subject.failed != STATUS_OK) {
+        code = host_no_memory();
+    } else if (isatty(STDIN_FILENO) != 1) {
+        code = complain_usage("nothing was changed: without a terminal to ask on, --yes removes %s", subject.data);
+    } else if (!prompt_confirm("Remove %s? Each needs a new token to join again.", subject.data)) {
+        complain(NULL, "nothing was changed");
+        code = EXIT_CODE_REFUSED;
+    }
+    buffer_deinit(&subject);
+    return code;
+}
+
+static int run_host_remove(struct invocation *invocation)
+{
+    cJSON *names = NULL;
+    bool is_exact = false;
+    int code = host_select(invocation, true, &names, &is_exact);
+    if (code == EXIT_CODE_OK && !is_exact && !arguments_switch(&invocation->arguments, "yes", false))
+        code = confirm_removal(names);
+    if (code == EXIT_CODE_OK)
+        code = change_each(invocation, names, NULL, "removed");
+    cJSON_Delete(names);
+    return code;
+}
+
+/* --- flags and help --- */
+
+static const struct flag host_edit_flags[] = {
+    {"tag", 0, FLAG_LIST, "KEY=VALUE", "add or change this tag; repeatable"},
+    {"remove-tag", 0, FLAG_LIST, "KEY", "remove this tag; repeatable"},
+    {"for", 0, FLAG_LIST, "KEY=VALUE", "scope that may place jobs on it; repeatable; '' leaves only administrators"},
+    END_OF_FLAGS,
+};
+
+const struct command command_host_edit = {
+    .group = "host",
+    .name = "edit",
+    .operands = "HOSTS...",
+    .operands_min = 1,
+    .operands_max = ARGUMENTS_MAX,
+    .flags = host_edit_flags,
+    .run = run_host_edit,
+    .summary = "Change the tags of hosts, or who may place jobs on them",
+    .details = "Example:\n"
+               "  chronosctl host edit 'web-*' --tag role=web --remove-tag canary --for team=web\n",
+};
+
+static const struct flag host_drain_flags[] = {
+    {"undo", 0, FLAG_SWITCH, NULL, "let the hosts get new runs again"},
+    {"wait", 0, FLAG_SWITCH, NULL, "wait until their open runs have ended"},
+    HOST_FILTER_FLAGS,
+    END_OF_FLAGS,
+};
+
+const struct command command_host_drain = {
+    .group = "host",
+    .name = "drain",
+    .operands = "HOSTS...",
+    .operands_min = 1,
+    .operands_max = ARGUMENTS_MAX,
+    .flags = host_drain_flags,
+    .run = run_host_drain,
+    .summary = "Stop new runs on hosts, for maintenance",
+    .details = "Running commands continue.\n"
+               "\n"
+               "Examples:\n"
+               "  chronosctl host drain web-7 --wait\n"
+               "  chronosctl host drain web-7 --undo\n",
+};
+
+static const struct flag host_remove_flags[] = {
+    HOST_FILTER_FLAGS,
+    {"yes", 'y', FLAG_SWITCH, NULL, "do not ask before removing the hosts that a pattern matches"},
+    END_OF_FLAGS,
+};
+
+const struct command command_host_remove = {
+    .group = "host",
+    .name = "remove",
+    .operands = "HOSTS...",
+    .operands_min = 1,
+    .operands_max = ARGUMENTS_MAX,
+    .flags = host_remove_flags,
+    .run = run_host_remove,
+    .summary = "Remove hosts from the cluster",
+    .details = "The nodes refuse their keys from then on. For a machine that you reinstall, use host replace.\n"
+               "\n"
+               "Examples:\n"
+               "  chronosctl host remove web-7\n"
+               "  chronosctl host remove '*' --status lost\n",
+};

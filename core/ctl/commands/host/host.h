@@ -1,0 +1,44 @@
+/* Shared by the commands about hosts. Functions that return an int report their error and return an exit code. */
+#ifndef CHRONOS_CTL_COMMANDS_HOST_HOST_H
+#define CHRONOS_CTL_COMMANDS_HOST_HOST_H
+
+#include "ctl/client/invocation.h"
+
+/* clang-format off */
+#define HOST_TAG_FLAG {"tag", 0, FLAG_LIST, "KEY=VALUE", "only hosts with this tag; repeatable, all must match"}
+#define HOST_FILTER_FLAGS \
+    HOST_TAG_FLAG, \
+    {"status", 0, FLAG_TEXT, "STATUS", "only hosts that are up, lost, draining or paused"}, \
+    {"joined-with", 0, FLAG_TEXT, "NAME", "only hosts that joined with this host token"}
+/* clang-format on */
+
+/* --- select.c --- */
+
+int host_no_memory(void);
+/* *ret is an array of the names and patterns in `words`, which may have commas and ranges. Free it with cJSON_Delete.
+ */
+int host_patterns(const char *const *words, size_t count, cJSON **ret);
+bool host_is_pattern(const char *text); /* it has * or ? */
+/* Adds the query parameter `name`, unless there are no patterns. */
+void host_query_patterns(struct buffer *path, const cJSON *patterns);
+/* *ret is {"hosts": [...]} with the hosts that match the operands and HOST_FILTER_FLAGS; at most `limit` (0: all). */
+int host_list(struct invocation *invocation, int64_t limit, cJSON **ret);
+/* *ret is an array of the names that the operands select, each once: a pattern must match a host. `is_filtered`: the
+ * command has HOST_FILTER_FLAGS. *ret_is_exact (may be NULL): the user has written each name. */
+int host_select(struct invocation *invocation, bool is_filtered, cJSON **ret, bool *ret_is_exact);
+
+/* Sends a request whose body is `body` (NULL: none) to /api/v1/<collection>/<name><tail>. A POST takes effect once.
+ * `ret` NULL: the answer is not wanted. */
+int host_call(struct invocation *invocation, const char *method, const char *collection, const char *name,
+              const char *tail, const cJSON *body, cJSON **ret);
+/* Appends the member `name` of each row, one on a line. */
+void host_append_names(struct invocation *invocation, const cJSON *rows, const char *name);
+/* A cell with "role=web,dc=2". */
+void host_tags_cell(struct table *table, const cJSON *tags);
+
+/* --- list.c --- */
+
+/* A table of host runs: those of one host, or (`by_host`) those of one run. In other formats it prints `answer`. */
+int host_show_runs(struct invocation *invocation, const cJSON *answer, const char *member, bool by_host);
+
+#endif

@@ -1,0 +1,254 @@
+#include "ctl/commands/host/rollout.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/executions.h"
+#include "ctl/commands/host/host.h"
+#include "ctl/terminal/show.h"
+#include "ctl/terminal/text.h"
+
+enum { LINE_BYTES_MAX = 1024, LOOK_MS = 1000, QUIET_LOOK_MS = 5000, BLOCK = 10, LABEL_WIDTH_MAX = 40 };
+
+/* `letter` is that of the API, `mark` that of the grid, where a failure must stand out also without colours. */
+static const struct state {
+    const char *name;
+    char letter, mark;
+} states[] = {{"success", 's', '.'},   {"failed", 'f', 'F'},  {"unknown", 'u', '?'}, {"skipped", 'k', '-'},
+              {"cancelled", 'c', 'c'}, {"running", 'r', 'r'}, {"pending", 'p', 'p'}};
+enum { STATE_COUNT = sizeof states / sizeof *states };
+
+const cJSON *rollout_counts(const cJSON *run)
+{
+    const cJSON *counts = cJSON_GetObjectItemCaseSensitive(run, "hosts");
+    return cJSON_IsObject(counts) ? counts : NULL;
+}
+
+void rollout_append_counts(const cJSON *counts, struct buffer *out)
+{
+    const int64_t total = member_int(counts, "total", 0);
+    const char *separator = ": ";
+    buffer_appendf(out, "%" PRId64 " %s", total, total == 1 ? "host" : "hosts");
+    for (const struct state *state = states; state < states + STATE_COUNT; state++) {
+        if (member_int(counts, state->name, 0) == 0)
+            continue;
+        buffer_appendf(out, "%s%" PRId64 " %s", separator, member_int(counts, state->name, 0), state->name);
+        separator = ", ";
+    }
+    buffer_append_string(out, member_true(counts, "paused") ? "; paused" : "");
+    buffer_append_string(out, member_true(counts, "stopped") ? "; stopped by stop_after" : "");
+}
+
+/* --- the grid --- */
+
+struct square {
+    const char *name;
+    char letter;
+};
+
+static int compare_squares(const void *a, const void *b)
+{
+    return strverscmp(((const struct square *)a)->name, ((const struct square *)b)->name);
+}
+
+static void append_mark(struct invocation *invocation, char letter)
+{
+    const struct state *state = states;
+    while (state < states + STATE_COUNT - 1 && state->letter != letter)
+        state++;
+    style_append(&invocation->out, show_status_style(state->name), invocation->colour, &state->mark, 1);
+}
+
+/* Each row begins with the name of its first host. */
+static void append_rows(struct invocation *invocation, const struct square *squares, size_t count)
+{
+    const size_t columns = count > 1000 ? 10 * BLOCK : 5 * BLOCK;
+    struct buffer *out = &invocation->out;
+    size_t width = 0;
+    for (size_t i = 0; i < count; i += columns)
+        if (strnlen(squares[i].name, LABEL_WIDTH_MAX) > width)
+            width = strnlen(squares[i].name, LABEL_WIDTH_MAX);
+    for (size_t i = 0; i < count; i++) {
+        if (i % columns == 0) {
+            const size_t size = strnlen(squares[i].name, LABEL_WIDTH_MAX);
+            text_append_safe(out, squares[i].name, size, TEXT_ONE_LINE);
+            buffer_appendf(out, "%*s", (int)(width - size + 1), "");
+        }
+        buffer_append_string(out, i % BLOCK == 0 ? " " : "");
+        append_mark(invocation, squares[i].letter);
+        buffer_append_string(out, (i + 1) % columns == 0 || i + 1 == count ? "\n" : "");
+    }
+}
+
+static void append_legend(struct invocation *invocation, const char *letters)
+{
+    const char *separator = "(";
+    for (const struct state *state = states; state < states + STATE_COUNT; state++) {
+        if (strchr(letters, state->letter) == NULL)
+            continue;
+        buffer_append_string(&invocation->out, separator);
+        append_mark(invocation, state->letter);
+        buffer_appendf(&invocation->out, " %s", state->name);
+        separator = "  ";
+    }
+    buffer_append_string(&invocation->out, ")\n");
+}
+
+static int append_grid(struct invocation *invocation, const cJSON *grid)
+{
+    const char *letters = member_string(grid, "states");
+    const cJSON *name;
+    size_t count = 0;
+    if (letters == NULL || letters[0] == '\0')
+        return EXIT_CODE_OK;
+    struct square *squares = calloc(strlen(letters), sizeof *squares);
+    if (squares == NULL)
+        return host_no_memory();
+    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(grid, "names")) {
+        if (letters[count] == '\0')
+            break;
+        squares[count] = (struct square){cJSON_IsString(name) ? name->valuestring : "?", letters[count]};
+        count++;
+    }
+    qsort(squares, count, sizeof *squares, compare_squares);
+    buffer_append_char(&invocation->out, '\n');
+    append_rows(invocation, squares, count);
+    append_legend(invocation, letters);
+    free(squares);
+    return EXIT_CODE_OK;
+}
+
+static void append_advice(struct invocation *invocation, const cJSON *run)
+{
+    const cJSON *counts = rollout_counts(run);
+    const char *id = member_string(run, "id");
+    struct buffer *out = &invocation->out;
+    if (!is_terminal(run) && member_true(counts, "paused"))
+        buffer_appendf(out, "\nTo continue: chronosctl run resume %s\n", id);
+    else if (!is_terminal(run) && member_int(counts, "unknown", 0) > 0)
+        buffer_appendf(out, "\nTo stop waiting for a lost host: chronosctl run give-up %s HOST\n", id);
+    else if (is_terminal(run) && member_int(counts, "failed", 0) + member_int(counts, "unknown", 0) > 0)
+        buffer_appendf(out, "\nTo repeat it where it did not succeed: chronosctl run replay %s --failed-hosts\n", id);
+}
+
+int rollout_describe(struct invocation *invocation, const cJSON *run)
+{
+    cJSON *grid = NULL;
+    if (member_string(run, "id") == NULL || member_int(rollout_counts(run), "total", 0) == 0)
+        return EXIT_CODE_OK;
+    int code = host_call(invocation, "GET", "executions", member_string(run, "id"), "/grid", NULL, &grid);
+    if (code == EXIT_CODE_OK)
+        code = append_grid(invocation, grid);
+    cJSON_Delete(grid);
+    if (code != EXIT_CODE_OK)
+        return code;
+    buffer_append_char(&invocation->out, '\n');
+    code = outputs_show(invocation, run, OUTPUTS_BRIEF);
+    append_advice(invocation, run);
+    return code;
+}
+
+/* --- the wait --- */
+
+struct waiting {
+    const struct rollout_wait *wait;
+    int64_t until_ms; /* of the open request */
+    bool shows_progress, has_line, has_told_pause;
+};
+
+static int64_t monotonic_ms(void)
+{
+    return (int64_t)(clock_system.monotonic_ns(clock_system.arg) / 1000000);
+}
+
+static bool is_interrupted(const struct waiting *waiting)
+{
+    return waiting->wait->is_interrupted != NULL && *waiting->wait->is_interrupted != 0;
+}
+
+static bool is_time_to_look(void *arg)
+{
+    const struct waiting *waiting = arg;
+    return is_interrupted(waiting) || monotonic_ms() >= waiting->until_ms;
+}
+
+static bool ignore_piece(void *arg, const char *data, size_t size)
+{
+    (void)arg;
+    (void)data;
+    (void)size;
+    return true;
+}
+
+/* The output of a rollout is empty, and following it ends with the run. Errors show in the next request. */
+static void wait_at_server(struct invocation *invocation, const char *id, struct waiting *waiting)
+{
+    struct buffer path;
+    struct response response;
+    struct error ignored;
+    api_path(&path, "executions", id, "/output?follow=true");
+    waiting->until_ms = monotonic_ms() + (waiting->shows_progress ? LOOK_MS : QUIET_LOOK_MS);
+    const struct request request = {
+        .method = "GET", .path = path.data, .piece = ignore_piece, .piece_arg = waiting, .is_over = is_time_to_look};
+    if (client_call(invocation->client, &request, &response, &ignored) == STATUS_OK)
+        response_deinit(&response);
+    buffer_deinit(&path);
+}
+
+static void clear_line(struct waiting *waiting)
+{
+    if (waiting->has_line)
+        (void)fputs("\r\x1b[K", stderr);
+    waiting->has_line = false;
+}
+
+static void show_progress(struct waiting *waiting, const char *id, const cJSON *counts)
+{
+    struct buffer line;
+    if (member_true(counts, "paused") && !waiting->has_told_pause)
+        complain(NULL, "the run is paused; chronosctl run resume %s continues it", id);
+    waiting->has_told_pause = member_true(counts, "paused");
+    buffer_init(&line, LINE_BYTES_MAX);
+    rollout_append_counts(counts, &line);
+    waiting->has_line = waiting->shows_progress && line.failed == STATUS_OK;
+    if (waiting->has_line)
+        (void)fprintf(stderr, "%.79s", line.data);
+    buffer_deinit(&line);
+}
+
+static bool is_over(const struct waiting *waiting, const cJSON *run)
+{
+    const cJSON *counts = rollout_counts(run);
+    return is_terminal(run) || is_interrupted(waiting) ||
+           (waiting->wait->leaves_unknown && member_int(counts, "unknown", 0) > 0 &&
+            member_int(counts, "pending", 0) + member_int(counts, "running", 0) == 0);
+}
+
+int rollout_wait(struct invocation *invocation, const char *id, const struct rollout_wait *wait, cJSON **ret)
+{
+    const char *terminal = getenv("TERM");
+    struct waiting waiting = {
+        .wait = wait,
+        .shows_progress = isatty(STDERR_FILENO) == 1 && terminal != NULL && strcmp(terminal, "dumb") != 0};
+    for (int64_t pause_ms = 0;;) {
+        cJSON *run = NULL;
+        wait_at_server(invocation, id, &waiting);
+        const bool has_waited = is_time_to_look(&waiting);
+        clear_line(&waiting);
+        const int code = get_execution(invocation, id, &run);
+        if (code != EXIT_CODE_OK)
+            return code;
+        if (is_over(&waiting, run)) {
+            *ret = run;
+            return EXIT_CODE_OK;
+        }
+        show_progress(&waiting, id, rollout_counts(run));
+        cJSON_Delete(run);
+        pause_ms = has_waited ? 0 : poll_pause(pause_ms);
+    }
+}

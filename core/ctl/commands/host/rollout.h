@@ -1,0 +1,43 @@
+/* A run on all matching hosts: its counts, its grid, its outputs, and the wait for its end. Functions that return an
+ * int report their error and return an exit code. */
+#ifndef CHRONOS_CTL_COMMANDS_HOST_ROLLOUT_H
+#define CHRONOS_CTL_COMMANDS_HOST_ROLLOUT_H
+
+#include <signal.h>
+
+#include "ctl/client/invocation.h"
+
+/* --- rollout.c --- */
+
+/* The member `hosts` of a run; NULL: the run is no rollout. */
+const cJSON *rollout_counts(const cJSON *run);
+/* "500 hosts: 480 success, 3 failed, 17 pending; paused" */
+void rollout_append_counts(const cJSON *counts, struct buffer *out);
+/* For `run get`: the grid, the largest groups of outputs, and the commands that help next. */
+int rollout_describe(struct invocation *invocation, const cJSON *run);
+
+struct rollout_wait {
+    const volatile sig_atomic_t *is_interrupted; /* NULL: not used. Otherwise the wait ends once it is not 0 */
+    bool leaves_unknown;                         /* the wait ends once only lost hosts are left */
+};
+/* Waits for the end of a rollout, and shows its counts meanwhile if standard error is a terminal. *ret is the run at
+ * that time; free it with cJSON_Delete. */
+int rollout_wait(struct invocation *invocation, const char *id, const struct rollout_wait *wait, cJSON **ret);
+
+/* --- outputs.c --- */
+
+enum outputs_extent {
+    OUTPUTS_BRIEF, /* a few requests and screens */
+    OUTPUTS_WHOLE, /* also reads each output that the server has not grouped, up to WAIT_OUTPUT_MAX bytes of it */
+};
+
+/* *ret is an array of {count, hosts, status, reason, exit_code, error, output, output_truncated}, in which each host of
+ * the rollout stands once. Hosts with equal results form a group; successes come first, then larger groups. Free it
+ * with cJSON_Delete. */
+int outputs_read(struct invocation *invocation, const cJSON *run, enum outputs_extent extent, cJSON **ret);
+/* Appends each group: a heading with its hosts and result, then its indented output. */
+void outputs_append(struct invocation *invocation, const cJSON *run, const cJSON *groups, enum outputs_extent extent);
+/* Both of these. */
+int outputs_show(struct invocation *invocation, const cJSON *run, enum outputs_extent extent);
+
+#endif

@@ -1,0 +1,306 @@
+/* host run: creates a temporary job, triggers it, prints the results, and deletes the job. */
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/id.h"
+#include "base/json.h"
+#include "base/limits.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/executions.h"
+#include "ctl/commands/host/host.h"
+#include "ctl/commands/host/rollout.h"
+#include "ctl/commands/job/flags.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/terminal/show.h"
+
+enum { COMMAND_BYTES_MAX = 1 << 20, LINE_BYTES_MAX = 1024 };
+
+static volatile sig_atomic_t caught; /* the signal that ends the command */
+
+static void on_signal(int number)
+{
+    caught = number;
+}
+
+/* A second signal of a kind ends the program at once. A signal that the caller ignores, as nohup does, stays so. */
+static void catch_signals(void)
+{
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
+    const struct sigaction own = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
+    struct sigaction before;
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
+        if (sigaction(numbers[i], NULL, &before) == 0 && before.sa_handler != SIG_IGN)
+            (void)sigaction(numbers[i], &own, NULL); /* fails only for an invalid number */
+}
+
+static cJSON *member(const cJSON *object, const char *name)
+{
+    return cJSON_GetObjectItemCaseSensitive(object, name);
+}
+
+/* --- the job --- */
+
+static void append_quoted(struct buffer *out, const char *word)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=/.,:@%";
+    if (word[0] != '\0' && word[strspn(word, plain)] == '\0') {
+        buffer_append_string(out, word);
+        return;
+    }
+    buffer_append_char(out, '\'');
+    for (; *word != '\0'; word++)
+        buffer_append(out, *word == '\'' ? "'\\''" : word, *word == '\'' ? 4 : 1);
+    buffer_append_char(out, '\'');
+}
+
+/* One word is a line for the shell. Several words reach the program as they are. */
+static int add_command(const struct arguments *arguments, size_t first, cJSON *job)
+{
+    struct executor_flags flags;
+    struct buffer line;
+    struct error err;
+    if (job_flags_executor(arguments, &flags, &err) != STATUS_OK)
+        return complain_usage("%s", err.message);
+    buffer_init(&line, COMMAND_BYTES_MAX);
+    for (size_t i = first; i < arguments->operand_count; i++) {
+        buffer_append_string(&line, i > first ? " " : "");
+        if (first + 1 == arguments->operand_count)
+            buffer_append_string(&line, arguments->operands[i]);
+        else
+            append_quoted(&line, arguments->operands[i]);
+    }
+    cJSON *config = flags.config != NULL ? flags.config : cJSON_CreateObject();
+    int code = EXIT_CODE_OK;
+    if (!cJSON_AddItemToObject(job, "command", config)) {
+        cJSON_Delete(config);
+        code = host_no_memory();
+    } else if (line.failed != STATUS_OK || line.size == 0 || !utf8_valid(line.data, line.size, NULL)) {
+        code = complain_usage("the command is empty, longer than 1 MiB, or not UTF-8");
+    } else if (cJSON_AddStringToObject(config, "command", line.data) == NULL) {
+        code = host_no_memory();
+    }
+    buffer_deinit(&line);
+    return code;
+}
+
+static int add_placement(const struct arguments *arguments, size_t count, cJSON *job)
+{
+    cJSON *patterns = NULL, *placement = cJSON_AddObjectToObject(job, "placement"), *rollout = member(job, "rollout");
+    struct error err;
+    const int code = host_patterns(arguments->operands, count, &patterns);
+    if (code != EXIT_CODE_OK)
+        return code;
+    if (!cJSON_AddItemToObject(placement, "hosts", patterns)) {
+        cJSON_Delete(patterns);
+        return host_no_memory();
+    }
+    if (job_flags_tags(arguments, placement, &err) != STATUS_OK)
+        return complain_usage("%s", err.message);
+    rollout = rollout != NULL ? rollout : cJSON_AddObjectToObject(job, "rollout");
+    if (cJSON_AddTrueToObject(placement, "all") == NULL ||
+        (member(rollout, "wait_for_absent") == NULL &&
+         cJSON_AddStringToObject(rollout, "wait_for_absent", "0s") == NULL))
+        return host_no_memory();
+    return EXIT_CODE_OK;
+}
+
+/* Name and tags put the job into the caller's scope, which `session` describes. */
+static int add_identity(const cJSON *session, cJSON *job)
+{
+    const char *prefix = member_string(session, "name_prefix");
+    char name[2 * JOB_NAME_MAX];
+    uint64_t random;
+    random_bytes_secure(&random, sizeof random);
+    (void)snprintf(name, sizeof name, "%.*shost-run-%012" PRIx64, JOB_NAME_MAX, prefix != NULL ? prefix : "",
+                   random >> 16);
+    cJSON *tags =
+        cJSON_IsObject(member(session, "tags")) ? cJSON_Duplicate(member(session, "tags"), true) : cJSON_CreateObject();
+    if (!cJSON_AddItemToObject(job, "tags", tags)) {
+        cJSON_Delete(tags);
+        return host_no_memory();
+    }
+    if (cJSON_AddStringToObject(tags, "chronosctl", "host-run") == NULL ||
+        cJSON_AddStringToObject(job, "name", name) == NULL ||
+        cJSON_AddStringToObject(job, "schedule", "@manually") == NULL ||
+        cJSON_AddFalseToObject(job, "enabled") == NULL ||
+        cJSON_AddStringToObject(job, "description", "Temporary job of chronosctl host run") == NULL)
+        return host_no_memory();
+    return EXIT_CODE_OK;
+}
+
+static int make_job(struct invocation *invocation, cJSON *job)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const size_t pattern_count =
+        arguments->operand_count - (arguments->literal_count > 0 ? arguments->literal_count : 1);
+    cJSON *session = NULL;
+    struct error err;
+    if (pattern_count == 0 || (arguments->literal_count == 0 && pattern_count > 1))
+        return complain_usage("write -- between the hosts and the command: chronosctl host run 'web-*' -- df -h");
+    if (job_flags_values(arguments, job, &err) != STATUS_OK)
+        return complain_usage("%s", err.message);
+    int code = add_command(arguments, pattern_count, job);
+    if (code == EXIT_CODE_OK)
+        code = add_placement(arguments, pattern_count, job);
+    if (code == EXIT_CODE_OK)
+        code = host_call(invocation, "GET", "session", NULL, NULL, NULL, &session);
+    if (code == EXIT_CODE_OK)
+        code = add_identity(session, job);
+    cJSON_Delete(session);
+    return code;
+}
+
+/* --- the results --- */
+
+static bool has_match(const cJSON *groups, const char *pattern)
+{
+    const cJSON *group, *name;
+    cJSON_ArrayForEach(group, groups)
+        cJSON_ArrayForEach(name, member(group, "hosts"))
+            if (cJSON_IsString(name) && fnmatch(pattern, name->valuestring, 0) == 0)
+                return true;
+    return false;
+}
+
+/* Says what went wrong. A name that is no host must not pass as a success of the others. */
+static int judge(const cJSON *job, const cJSON *run, const cJSON *groups)
+{
+    const cJSON *placement = member(job, "placement"), *counts = rollout_counts(run), *pattern;
+    const int64_t total = member_int(counts, "total", 0);
+    const bool has_tags = member(placement, "tags") != NULL;
+    int code = EXIT_CODE_OK;
+    struct buffer line;
+    cJSON_ArrayForEach(pattern, member(placement, "hosts")) {
+        if ((has_tags && total > 0) || has_match(groups, pattern->valuestring))
+            continue;
+        complain(NULL, "no host matches \"%s\"%s; chronosctl host list shows all", pattern->valuestring,
+                 has_tags ? " and the tags" : "");
+        code = EXIT_CODE_NOT_FOUND;
+    }
+    if (member_int(counts, "success", 0) == total)
+        return code;
+    buffer_init(&line, LINE_BYTES_MAX);
+    rollout_append_counts(counts, &line);
+    complain(NULL, "%s", line.size > 0 ? line.data : "");
+    buffer_deinit(&line);
+    return EXIT_CODE_RUN_FAILED;
+}
+
+static int show_results(struct invocation *invocation, cJSON *run, cJSON *groups)
+{
+    const cJSON *group;
+    if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
+        return cJSON_AddItemReferenceToObject(run, "outputs", groups) ? invocation_show(invocation, run)
+                                                                      : host_no_memory();
+    if (invocation->format == FORMAT_TABLE)
+        outputs_append(invocation, run, groups, OUTPUTS_WHOLE);
+    cJSON_ArrayForEach(group, groups) {
+        const char *status = member_string(group, "status");
+        if (invocation->format == FORMAT_NAME && status != NULL && strcmp(status, "success") == 0)
+            host_append_names(invocation, member(group, "hosts"), NULL);
+    }
+    return EXIT_CODE_OK;
+}
+
+/* --- the steps --- */
+
+/* *ret is the run at its end, or at the signal. */
+static int trigger_and_wait(struct invocation *invocation, const char *name, cJSON **ret)
+{
+    static const struct rollout_wait wait = {.is_interrupted = &caught, .leaves_unknown = true};
+    cJSON *run = NULL;
+    int code = host_call(invocation, "POST", "jobs", name, "/trigger", NULL, &run);
+    if (code == EXIT_CODE_OK && (is_terminal(run) || member_string(run, "id") == NULL)) {
+        *ret = run;
+        return EXIT_CODE_OK;
+    }
+    if (code == EXIT_CODE_OK)
+        code = rollout_wait(invocation, member_string(run, "id"), &wait, ret);
+    cJSON_Delete(run);
+    return code;
+}
+
+static int delete_job(struct invocation *invocation, const char *name)
+{
+    const int code = host_call(invocation, "DELETE", "jobs", name, "?cancel=true", NULL, NULL);
+    if (code == EXIT_CODE_OK || code == EXIT_CODE_NOT_FOUND)
+        return EXIT_CODE_OK;
+    complain(NULL, "the temporary job is left, and may still run; delete it: chronosctl job delete %s --cancel", name);
+    return code;
+}
+
+/* Deletes the job before it prints, because a pager can hold the output for any time. The runs outlive their job. */
+static int run_job(struct invocation *invocation, const cJSON *job)
+{
+    const char *name = member_string(job, "name");
+    cJSON *run = NULL, *groups = NULL;
+    int code = caught == 0 ? trigger_and_wait(invocation, name, &run) : EXIT_CODE_REFUSED;
+    const int deleted = delete_job(invocation, name);
+    if (code == EXIT_CODE_OK && caught != 0 && deleted == EXIT_CODE_OK && !is_terminal(run))
+        complain(NULL, "interrupted; the open runs are being cancelled");
+    if (code == EXIT_CODE_OK)
+        code = outputs_read(invocation, run, caught != 0 ? OUTPUTS_BRIEF : OUTPUTS_WHOLE, &groups);
+    if (code == EXIT_CODE_OK)
+        code = show_results(invocation, run, groups);
+    if (code == EXIT_CODE_OK)
+        code = invocation_print(invocation);
+    if (code == EXIT_CODE_OK)
+        code = judge(job, run, groups);
+    cJSON_Delete(run);
+    cJSON_Delete(groups);
+    return code != EXIT_CODE_OK ? code : deleted;
+}
+
+static int run_host_run(struct invocation *invocation)
+{
+    cJSON *job = cJSON_CreateObject();
+    int code = job != NULL ? make_job(invocation, job) : host_no_memory();
+    if (code == EXIT_CODE_OK) {
+        catch_signals();
+        code = host_call(invocation, "POST", "jobs", NULL, NULL, job, NULL);
+    }
+    if (code == EXIT_CODE_OK)
+        code = run_job(invocation, job);
+    cJSON_Delete(job);
+    if (caught != 0)
+        (void)raise(caught); /* so that a loop in a shell ends too */
+    return code;
+}
+
+/* --- flags and help --- */
+
+static const struct flag host_run_flags[] = {
+    HOST_TAG_FLAG,
+    {"user", 0, FLAG_TEXT, "USER", "user that the command runs as; each host must allow it"},
+    {"env", 0, FLAG_LIST, "KEY=VALUE", "environment variable of the command; repeatable"},
+    {"cwd", 0, FLAG_TEXT, "DIRECTORY", "working directory of the command (default: the user's home)"},
+    {"run-timeout", 0, FLAG_DURATION, "DURATION", "timeout on each host (default: scheduler.execution_timeout)"},
+    {"at-once", 0, FLAG_TEXT, "N", "number or percentage of hosts that run at the same time (default: all)"},
+    {"first", 0, FLAG_NUMBER, "N", "so many hosts must succeed before the others start"},
+    {"stop-after", 0, FLAG_TEXT, "N", "number or percentage of failed hosts after which no further one starts"},
+    {"wait-for-absent", 0, FLAG_DURATION, "DURATION", "how long to wait for hosts that are lost (default 0s)"},
+    END_OF_FLAGS,
+};
+
+const struct command command_host_run = {
+    .group = "host",
+    .name = "run",
+    .operands = "HOSTS... -- COMMAND...",
+    .operands_min = 2,
+    .operands_max = ARGUMENTS_MAX,
+    .flags = host_run_flags,
+    .run = run_host_run,
+    .summary = "Run a command once on hosts, and print equal outputs together",
+    .details =
+        "One word after -- is a line for the shell; several words are a program and its arguments. The exit code is 4 unless\n"
+        "each host succeeds; -o name lists those that did. Ctrl-C cancels the command. It uses a temporary job, whose run\n"
+        "stays in the history.\n"
+        "\n"
+        "Examples:\n"
+        "  chronosctl host run 'web-*' -- uptime\n"
+        "  chronosctl host run '*' --tag role=db -- 'df -h / | tail -1'\n"
+        "  chronosctl host run 'web-*' --user root --at-once 10% --stop-after 1 -- systemctl restart nginx\n",
+};

@@ -1,0 +1,217 @@
+/* Finds the hosts that a command line names. */
+#include "ctl/commands/host/host.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+#include "ctl/client/rest.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/terminal/name_ranges.h"
+#include "ctl/terminal/show.h"
+#include "ctl/terminal/text.h"
+
+enum { QUERY_PATTERNS_MAX = 16 }; /* with more, chronosctl filters the list itself */
+
+int host_no_memory(void)
+{
+    complain(NULL, "out of memory");
+    return EXIT_CODE_REFUSED;
+}
+
+int host_patterns(const char *const *words, size_t count, cJSON **ret)
+{
+    struct error err;
+    cJSON *patterns = cJSON_CreateArray();
+    if (patterns == NULL)
+        return host_no_memory();
+    for (size_t i = 0; i < count; i++) {
+        if (name_ranges_expand(words[i], patterns, &err) == STATUS_OK)
+            continue;
+        cJSON_Delete(patterns);
+        return complain_usage("%s", err.message);
+    }
+    *ret = patterns;
+    return EXIT_CODE_OK;
+}
+
+bool host_is_pattern(const char *text)
+{
+    return strpbrk(text, "*?") != NULL;
+}
+
+void host_query_patterns(struct buffer *path, const cJSON *patterns)
+{
+    const cJSON *pattern;
+    struct buffer text;
+    buffer_init(&text, PATH_BYTES_MAX);
+    cJSON_ArrayForEach(pattern, patterns)
+        buffer_appendf(&text, "%s%s", text.size > 0 ? "," : "", pattern->valuestring);
+    if (text.failed != STATUS_OK)
+        path->failed = text.failed;
+    else if (text.size > 0)
+        query_append(path, "name", text.data);
+    buffer_deinit(&text);
+}
+
+static bool matches_any(const cJSON *patterns, const char *name)
+{
+    const cJSON *pattern;
+    cJSON_ArrayForEach(pattern, patterns)
+        if (name != NULL && fnmatch(pattern->valuestring, name, 0) == 0)
+            return true;
+    return false;
+}
+
+static void keep_matching(cJSON *rows, const cJSON *patterns, int64_t limit)
+{
+    int64_t kept = 0;
+    for (cJSON *row = rows->child, *next; row != NULL; row = next) {
+        next = row->next;
+        if ((limit == 0 || kept < limit) && matches_any(patterns, member_string(row, "name")))
+            kept++;
+        else
+            cJSON_Delete(cJSON_DetachItemViaPointer(rows, row));
+    }
+}
+
+static int list_matching(struct invocation *invocation, const cJSON *patterns, bool is_filtered, int64_t limit,
+                         cJSON **ret)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const bool is_long = cJSON_GetArraySize(patterns) > QUERY_PATTERNS_MAX;
+    struct buffer path;
+    api_path(&path, "hosts", NULL, NULL);
+    if (!is_long)
+        host_query_patterns(&path, patterns);
+    if (arguments_has(arguments, "status"))
+        query_append(&path, "status", arguments_text(arguments, "status"));
+    if (arguments_has(arguments, "joined-with"))
+        query_append(&path, "token", arguments_text(arguments, "joined-with"));
+    int code = is_filtered ? append_tag_filters(invocation, &path) : EXIT_CODE_OK;
+    if (code == EXIT_CODE_OK && path.failed != STATUS_OK)
+        code = complain_usage("the filters are too long");
+    if (code == EXIT_CODE_OK)
+        code = rest_list(invocation, path.data, "hosts", is_long ? 0 : limit, ret);
+    if (code == EXIT_CODE_OK && is_long)
+        keep_matching(cJSON_GetObjectItemCaseSensitive(*ret, "hosts"), patterns, limit);
+    buffer_deinit(&path);
+    return code;
+}
+
+int host_list(struct invocation *invocation, int64_t limit, cJSON **ret)
+{
+    cJSON *patterns = NULL;
+    int code = host_patterns(invocation->arguments.operands, invocation->arguments.operand_count, &patterns);
+    if (code == EXIT_CODE_OK)
+        code = list_matching(invocation, patterns, true, limit, ret);
+    cJSON_Delete(patterns);
+    return code;
+}
+
+static int check_each_matches(const cJSON *patterns, const cJSON *rows, bool has_filter)
+{
+    const cJSON *pattern;
+    if (has_filter && rows->child == NULL) {
+        complain(NULL, "no host matches the names and the filters; chronosctl host list shows all");
+        return EXIT_CODE_NOT_FOUND;
+    }
+    cJSON_ArrayForEach(pattern, patterns) {
+        const cJSON *row = rows->child;
+        while (row != NULL && (member_string(row, "name") == NULL ||
+                               fnmatch(pattern->valuestring, member_string(row, "name"), 0) != 0))
+            row = row->next;
+        if (row == NULL && !has_filter) {
+            complain(NULL, "no host matches \"%s\"; chronosctl host list shows all", pattern->valuestring);
+            return EXIT_CODE_NOT_FOUND;
+        }
+    }
+    return EXIT_CODE_OK;
+}
+
+static int take_names(const cJSON *rows, cJSON **ret)
+{
+    const cJSON *row;
+    cJSON *names = cJSON_CreateArray();
+    cJSON_ArrayForEach(row, rows) {
+        if (cJSON_AddItemToArray(names, cJSON_CreateString(member_string(row, "name"))))
+            continue;
+        cJSON_Delete(names);
+        return host_no_memory();
+    }
+    *ret = names;
+    return EXIT_CODE_OK;
+}
+
+int host_select(struct invocation *invocation, bool is_filtered, cJSON **ret, bool *ret_is_exact)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const bool has_filter = is_filtered && (arguments_has(arguments, "tag") || arguments_has(arguments, "status") ||
+                                            arguments_has(arguments, "joined-with"));
+    cJSON *patterns = NULL, *answer = NULL;
+    const cJSON *pattern;
+    bool is_exact = true;
+    int code = host_patterns(arguments->operands, arguments->operand_count, &patterns);
+    if (code == EXIT_CODE_OK)
+        code = list_matching(invocation, patterns, is_filtered, 0, &answer);
+    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "hosts");
+    if (code == EXIT_CODE_OK)
+        code = check_each_matches(patterns, rows, has_filter);
+    if (code == EXIT_CODE_OK)
+        code = take_names(rows, ret);
+    cJSON_ArrayForEach(pattern, patterns)
+        is_exact = is_exact && !host_is_pattern(pattern->valuestring);
+    if (ret_is_exact != NULL)
+        *ret_is_exact = is_exact;
+    cJSON_Delete(answer);
+    cJSON_Delete(patterns);
+    return code;
+}
+
+int host_call(struct invocation *invocation, const char *method, const char *collection, const char *name,
+              const char *tail, const cJSON *body, cJSON **ret)
+{
+    struct buffer path;
+    struct response response;
+    cJSON *answer = NULL;
+    api_path(&path, collection, name, tail);
+    const struct request request = {.method = method,
+                                    .path = path.data,
+                                    .once = strcmp(method, "POST") == 0,
+                                    .repeatable = strcmp(method, "PATCH") == 0};
+    int code;
+    if (path.failed != STATUS_OK || (name != NULL && name[0] == '\0'))
+        code = complain_usage("\"%.40s\" is not a name", name);
+    else if (body != NULL)
+        code = send_job(invocation, NULL, &request, body, &answer, NULL);
+    else if (ret != NULL)
+        code = rest_json(invocation, NULL, &request, &answer, NULL);
+    else if ((code = rest_call(invocation, NULL, &request, &response)) == EXIT_CODE_OK)
+        response_deinit(&response);
+    buffer_deinit(&path);
+    if (code == EXIT_CODE_OK && ret != NULL)
+        *ret = answer;
+    else
+        cJSON_Delete(answer);
+    return code;
+}
+
+void host_append_names(struct invocation *invocation, const cJSON *rows, const char *name)
+{
+    const cJSON *row;
+    cJSON_ArrayForEach(row, rows) {
+        const char *text = cJSON_IsString(row) ? row->valuestring : member_string(row, name);
+        if (text == NULL)
+            continue;
+        text_append_safe(&invocation->out, text, strlen(text), TEXT_ONE_LINE);
+        buffer_append_char(&invocation->out, '\n');
+    }
+}
+
+void host_tags_cell(struct table *table, const cJSON *tags)
+{
+    struct buffer text;
+    buffer_init(&text, CELL_TEXT_MAX);
+    append_tags(tags, &text);
+    table_cell(table, CELL_PLAIN, text.data);
+    buffer_deinit(&text);
+}

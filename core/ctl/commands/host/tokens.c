@@ -1,0 +1,331 @@
+/* What lets a machine join: host token create, list and revoke; host replace; host key get and rotate. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/host/host.h"
+#include "ctl/commands/job/flags.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/terminal/show.h"
+#include "ctl/terminal/terminal.h"
+#include "ctl/terminal/text.h"
+
+enum { TEXT_MAX = 16 * 1024 };
+
+static const char collection[] = "host-tokens";
+
+/* --- create and replace --- */
+
+static void describe_token(struct invocation *invocation, const cJSON *token, struct buffer *out)
+{
+    const int64_t uses = member_int(token, "uses_left", 1);
+    const char *names = member_string(token, "names");
+    buffer_appendf(out, "The token lets %" PRId64 " %s join", uses, uses == 1 ? "host" : "hosts");
+    if (names != NULL && strcmp(names, "*") != 0)
+        buffer_appendf(out, " as %s", names);
+    buffer_append_string(out, ", until ");
+    append_exact_time(invocation, member_string(token, "expires_at"), out);
+    buffer_appendf(out,
+                   ". It is shown only once.\n"
+                   "Run this on %s machine. To let jobs run as root there, add --allow-user root.\n",
+                   uses == 1 ? "the" : "each");
+}
+
+/* A file or pipe gets only the command. */
+static int show_token(struct invocation *invocation, const cJSON *token)
+{
+    const char *line = member_string(token, invocation->format == FORMAT_NAME ? "token" : "command");
+    struct buffer text, *out = &invocation->out;
+    show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(token, "warnings"));
+    if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
+        return invocation_show(invocation, token);
+    if (line == NULL) {
+        complain(NULL, "the answer has no token; is it Chronos?");
+        return EXIT_CODE_REFUSED;
+    }
+    buffer_init(&text, TEXT_MAX);
+    describe_token(invocation, token, &text);
+    style_make_safe(&text, false);
+    if (invocation->format == FORMAT_TABLE && text.failed == STATUS_OK && invocation->out_is_terminal)
+        buffer_appendf(out, "%s\n", text.data);
+    else if (invocation->format == FORMAT_TABLE && text.failed == STATUS_OK)
+        (void)fputs(text.data, stderr);
+    text_append_safe(out, line, strlen(line), TEXT_ONE_LINE);
+    buffer_append_char(out, '\n');
+    buffer_deinit(&text);
+    return EXIT_CODE_OK;
+}
+
+static bool add_text(const struct arguments *arguments, const char *flag, cJSON *body, const char *member)
+{
+    return !arguments_has(arguments, flag) ||
+           cJSON_AddStringToObject(body, member, arguments_text(arguments, flag)) != NULL;
+}
+
+static int fill_token(const struct arguments *arguments, cJSON *body)
+{
+    struct error err;
+    if (cJSON_AddStringToObject(body, "name", arguments->operands[0]) == NULL ||
+        !add_text(arguments, "names", body, "names") || !add_text(arguments, "expires-in", body, "expires_in") ||
+        cJSON_AddNumberToObject(body, "uses", (double)arguments_number(arguments, "uses", 1)) == NULL ||
+        cJSON_AddBoolToObject(body, "ephemeral", arguments_switch(arguments, "ephemeral", false)) == NULL)
+        return host_no_memory();
+    if (job_flags_tags(arguments, body, &err) != STATUS_OK ||
+        job_flags_pairs(arguments, "for", body, "for", &err) != STATUS_OK)
+        return complain_usage("%s", err.message);
+    return EXIT_CODE_OK;
+}
+
+/* Without an Idempotency-Key: the server keeps no answer that has a secret. */
+static int request_token(struct invocation *invocation, const struct buffer *path, const cJSON *body)
+{
+    cJSON *token = NULL;
+    int code = send_job(invocation, NULL, &(struct request){.method = "POST", .path = path->data}, body, &token, NULL);
+    if (code == EXIT_CODE_OK)
+        code = show_token(invocation, token);
+    cJSON_Delete(token);
+    return code;
+}
+
+static int run_token_create(struct invocation *invocation)
+{
+    struct buffer path;
+    cJSON *body = cJSON_CreateObject();
+    int code = fill_token(&invocation->arguments, body);
+    api_path(&path, collection, NULL, NULL);
+    if (code == EXIT_CODE_OK)
+        code = request_token(invocation, &path, body);
+    buffer_deinit(&path);
+    cJSON_Delete(body);
+    return code;
+}
+
+static int run_host_replace(struct invocation *invocation)
+{
+    struct buffer path;
+    cJSON *body = cJSON_CreateObject();
+    api_path(&path, "hosts", invocation->arguments.operands[0], "/replace");
+    int code = body != NULL && add_text(&invocation->arguments, "expires-in", body, "expires_in")
+                   ? request_token(invocation, &path, body)
+                   : host_no_memory();
+    buffer_deinit(&path);
+    cJSON_Delete(body);
+    return code;
+}
+
+/* --- list --- */
+
+static int token_table(struct invocation *invocation, const cJSON *rows)
+{
+    static const char *const headers[] = {"NAME",  "NAMES", "TAGS", "FOR",  "USES LEFT",
+                                          "HOSTS", "STATE", "BY",   "ENDS", NULL};
+    struct table table;
+    const cJSON *row;
+    table_init(&table, headers);
+    cJSON_ArrayForEach(row, rows) {
+        const char *state = member_string(row, "state");
+        table_cell(&table, CELL_PLAIN, member_string(row, "name"));
+        table_cell(&table, CELL_PLAIN, member_string(row, "names"));
+        host_tags_cell(&table, cJSON_GetObjectItemCaseSensitive(row, "tags"));
+        host_tags_cell(&table, cJSON_GetObjectItemCaseSensitive(row, "for"));
+        table_cellf(&table, CELL_PLAIN, "%" PRId64, member_int(row, "uses_left", 0));
+        table_cellf(&table, CELL_PLAIN, "%" PRId64 "%s", member_int(row, "hosts", 0),
+                    member_true(row, "ephemeral") ? " (ephemeral)" : "");
+        table_cell(&table, state != NULL && strcmp(state, "valid") == 0 ? CELL_GOOD : CELL_FAINT, state);
+        table_cell(&table, CELL_PLAIN, member_string(row, "created_by"));
+        time_cell(invocation, &table, row, "expires_at");
+    }
+    return invocation_table(invocation, &table);
+}
+
+static int run_token_list(struct invocation *invocation)
+{
+    cJSON *answer = NULL;
+    int code = rest_list(invocation, "/api/v1/host-tokens", "host_tokens", 0, &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "host_tokens");
+    if (invocation->format == FORMAT_NAME)
+        host_append_names(invocation, rows, "name");
+    else
+        code = invocation->format == FORMAT_TABLE ? token_table(invocation, rows) : invocation_show(invocation, answer);
+    cJSON_Delete(answer);
+    return code;
+}
+
+/* --- revoke --- */
+
+static int ask_about_hosts(struct invocation *invocation, const char *name, bool *ret_removes)
+{
+    cJSON *token = NULL;
+    const int code = host_call(invocation, "GET", collection, name, NULL, NULL, &token);
+    const int64_t count = member_int(token, "hosts", 0);
+    cJSON_Delete(token);
+    *ret_removes = count > 0 && prompt_confirm("%" PRId64 " %s joined with this token. Remove %s too?", count,
+                                               count == 1 ? "host" : "hosts", count == 1 ? "it" : "them");
+    return code;
+}
+
+static void describe_revoked(struct invocation *invocation, const char *name, const cJSON *answer)
+{
+    const int64_t removed = member_int(answer, "removed_hosts", 0), kept = member_int(answer, "hosts", 0);
+    struct buffer *out = &invocation->out;
+    buffer_appendf(out, "host token \"%s\" revoked", name); /* the server knew the name, so it is plain */
+    if (removed > 0)
+        buffer_appendf(out, ", %" PRId64 " %s removed", removed, removed == 1 ? "host" : "hosts");
+    if (kept > 0)
+        buffer_appendf(out, "; %" PRId64 " %s, until: chronosctl host remove '*' --joined-with %s", kept,
+                       kept == 1 ? "host stays" : "hosts stay", name);
+    buffer_append_char(out, '\n');
+}
+
+static int run_token_revoke(struct invocation *invocation)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const char *name = arguments->operands[0];
+    const bool keeps = arguments_switch(arguments, "keep-hosts", false);
+    bool removes = arguments_switch(arguments, "remove-hosts", false);
+    cJSON *answer = NULL;
+    if (keeps && removes)
+        return complain_usage("--keep-hosts and --remove-hosts exclude each other");
+    const bool asks = !keeps && !arguments_has(arguments, "remove-hosts") && isatty(STDIN_FILENO) == 1;
+    int code = asks ? ask_about_hosts(invocation, name, &removes) : EXIT_CODE_OK;
+    if (code == EXIT_CODE_OK)
+        code = host_call(invocation, "DELETE", collection, name, removes ? "?remove_hosts=true" : NULL, NULL, &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+    if (invocation->format == FORMAT_TABLE)
+        describe_revoked(invocation, name, answer);
+    else if (invocation->format == FORMAT_NAME)
+        buffer_appendf(&invocation->out, "%s\n", name);
+    else
+        code = invocation_show(invocation, answer);
+    cJSON_Delete(answer);
+    return code;
+}
+
+/* --- the key --- */
+
+static int call_key(struct invocation *invocation, const char *method, const char *tail)
+{
+    cJSON *key = NULL;
+    const cJSON *member;
+    int code = host_call(invocation, method, "host-key", NULL, tail, NULL, &key);
+    if (code != EXIT_CODE_OK)
+        return code;
+    if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
+        code = invocation_show(invocation, key);
+    else if (invocation->format == FORMAT_TABLE)
+        cJSON_ArrayForEach(member, key)
+            append_member(invocation, member);
+    else if (member_string(key, "digest") != NULL)
+        buffer_appendf(&invocation->out, "%s\n", member_string(key, "digest"));
+    cJSON_Delete(key);
+    return code;
+}
+
+static int run_key_get(struct invocation *invocation)
+{
+    return call_key(invocation, "GET", NULL);
+}
+
+static int run_key_rotate(struct invocation *invocation)
+{
+    return call_key(invocation, "POST", "/rotate");
+}
+
+/* --- flags and help --- */
+
+/* clang-format off */
+#define EXPIRES_FLAG {"expires-in", 0, FLAG_DURATION, "DURATION", "lifetime of the token, from 1m to 3650d (default 1h)"}
+/* clang-format on */
+
+static const struct flag token_create_flags[] = {
+    {"uses", 0, FLAG_NUMBER, "N", "number of hosts that can join with it (default 1)"},
+    {"names", 0, FLAG_TEXT, "PATTERN", "names that the hosts may have, such as 'web-*' (default: any free name)"},
+    {"tag", 0, FLAG_LIST, "KEY=VALUE", "tag that the hosts get; repeatable"},
+    {"for", 0, FLAG_LIST, "KEY=VALUE", "scope that may place jobs on the hosts, besides administrators; repeatable"},
+    EXPIRES_FLAG,
+    {"ephemeral", 0, FLAG_SWITCH, NULL, "remove each host an hour after it is lost"},
+    END_OF_FLAGS,
+};
+
+const struct command command_host_token_create = {
+    .group = "host",
+    .name = "token create",
+    .operands = "NAME",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = token_create_flags,
+    .run = run_token_create,
+    .summary = "Create a token for new hosts, and print the command that joins one",
+    .details = "A node needs agents.address. A file or a pipe gets only the command; -o name prints only the token.\n"
+               "\n"
+               "Examples:\n"
+               "  chronosctl host token create web --names 'web-*' --tag role=web --uses 50\n"
+               "  chronosctl host token create workers --uses 10000 --expires-in 90d --ephemeral -o name\n",
+};
+
+const struct command command_host_token_list = {
+    .group = "host",
+    .name = "token list",
+    .operands = "",
+    .flags = wide_flags,
+    .run = run_token_list,
+    .summary = "List the tokens for new hosts",
+};
+
+static const struct flag token_revoke_flags[] = {
+    {"remove-hosts", 0, FLAG_SWITCH, NULL, "also remove the hosts that joined with it"},
+    {"keep-hosts", 0, FLAG_SWITCH, NULL, "keep these hosts, and do not ask (default without a terminal)"},
+    END_OF_FLAGS,
+};
+
+const struct command command_host_token_revoke = {
+    .group = "host",
+    .name = "token revoke",
+    .operands = "NAME",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = token_revoke_flags,
+    .run = run_token_revoke,
+    .summary = "Revoke a token for new hosts",
+    .details = "Hosts that have joined do not need the token. On a terminal it asks whether to remove them.\n"
+               "\n"
+               "Example:\n"
+               "  chronosctl host token revoke web --remove-hosts\n",
+};
+
+static const struct flag replace_flags[] = {EXPIRES_FLAG, END_OF_FLAGS};
+
+const struct command command_host_replace = {
+    .group = "host",
+    .name = "replace",
+    .operands = "HOST",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = replace_flags,
+    .run = run_host_replace,
+    .summary = "Print the command with which a reinstalled machine takes over a host",
+    .details = "The host keeps its name, tags and history.\n",
+};
+
+const struct command command_host_key_get = {
+    .group = "host",
+    .name = "key get",
+    .operands = "",
+    .run = run_key_get,
+    .summary = "Show the digest of the cluster key that agents trust, and the addresses that they dial",
+};
+
+const struct command command_host_key_rotate = {
+    .group = "host",
+    .name = "key rotate",
+    .operands = "",
+    .run = run_key_rotate,
+    .summary = "Replace the cluster key",
+    .details = "Agents get the new key over their link.\n",
+};
