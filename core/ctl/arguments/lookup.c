@@ -128,6 +128,15 @@ static const struct command *find_in_groups(const struct command_set *set, const
     return found;
 }
 
+/* "list" lacks its group, and is no misspelled "host". */
+static bool is_name_of_command(const struct command_set *set, const char *word)
+{
+    for (size_t i = 0; i < set->command_count; i++)
+        if (strcmp(set->commands[i]->name, word) == 0)
+            return true;
+    return false;
+}
+
 enum status lookup_unknown(const struct command_set *set, const struct group *group, const char *word, const char *next,
                            struct error *err)
 {
@@ -145,7 +154,7 @@ enum status lookup_unknown(const struct command_set *set, const struct group *gr
     for (size_t i = 0; i < set->command_count; i++)
         if (is_of_group(set->commands[i], group))
             add_word(&words, set->commands[i]->name);
-    for (size_t i = 0; i < set->group_count && group == NULL; i++)
+    for (size_t i = 0; i < set->group_count && group == NULL && !is_name_of_command(set, word); i++)
         add_word(&words, set->groups[i].name);
     const char *near = nearest_word(word, words.list);
     if (near != NULL && other == NULL)

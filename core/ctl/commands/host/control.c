@@ -140,6 +140,8 @@ const struct command command_run_resume = {
     .operands_max = 1,
     .run = run_execution_resume,
     .summary = "Continue a paused rollout",
+    .details = "Example:\n"
+               "  chronosctl run resume exec_01k5\n",
 };
 
 const struct command command_run_give_up = {

@@ -196,6 +196,8 @@ const struct command command_host_get = {
     .operands_max = 1,
     .run = run_host_get,
     .summary = "Show a host: its status and tags, and the users and executors that it allows",
+    .details = "Example:\n"
+               "  chronosctl host get web-7\n",
 };
 
 static const struct flag host_runs_flags[] = {

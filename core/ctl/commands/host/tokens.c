@@ -276,6 +276,7 @@ const struct command command_host_token_list = {
     .flags = wide_flags,
     .run = run_token_list,
     .summary = "List the tokens for new hosts",
+    .details = "HOSTS counts the present hosts that joined with the token.\n",
 };
 
 static const struct flag token_revoke_flags[] = {
@@ -319,6 +320,7 @@ const struct command command_host_key_get = {
     .operands = "",
     .run = run_key_get,
     .summary = "Show the digest of the cluster key that agents trust, and the addresses that they dial",
+    .details = "Each host token has both.\n",
 };
 
 const struct command command_host_key_rotate = {
