@@ -11,7 +11,7 @@
 
 #include "base/logging.h"
 #include "plugin/call.h"
-#include "run/crash_notes.h"
+#include "execute/crash_notes.h"
 
 enum {
     CODE_MAX = 64,      /* plugins whose code is known */

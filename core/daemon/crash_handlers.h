@@ -1,5 +1,6 @@
 /* A plugin in the daemon that crashes or calls exit() ends the node. These handlers first record which plugin it
- * was, in which function and with which run (run/crash_notes.h), and log it. Then the process ends as it would have. */
+ * was, in which function and with which run (execute/crash_notes.h), and log it. Then the process ends as it would
+ * have. */
 #ifndef CHRONOS_DAEMON_CRASH_HANDLERS_H
 #define CHRONOS_DAEMON_CRASH_HANDLERS_H
 

@@ -34,7 +34,7 @@
 #include "daemon/turn_watch.h"
 #include "daemon/zone_watch.h"
 #include "http/http.h"
-#include "run/crash_notes.h"
+#include "execute/crash_notes.h"
 #include "run/run.h"
 #include "scheduler/scheduler.h"
 #include "state/level.h"

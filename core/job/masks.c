@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "run/params.h"
+#include "execute/params.h"
 
 /* A quote inside a JSON string is escaped, so the first match is the member itself. The keys before it in a normalised
  * document are fixed. */

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "job/masks.h"
-#include "run/params.h"
+#include "execute/params.h"
 
 static void add_problem(void *arg, const char *field, const char *message)
 {

@@ -7,7 +7,7 @@
 #include "job/masks.h"
 #include "job/ping.h"
 #include "job/read_member.h"
-#include "run/params.h"
+#include "execute/params.h"
 
 /* Keeps options of the same executor that version 0.1.0 did not have, above all `user`: a new command must not run as
  * another user. Options at the patch's top level replace or remove the old ones. */

@@ -188,7 +188,7 @@ static int32_t call_create(struct plugin_instance *instance, bool is_watched, vo
     return code;
 }
 
-/* The end of an executor has a deadline of its own, after which the node continues (run/dispatcher.c). */
+/* The end of an executor has a deadline of its own, after which the node continues (execute/dispatcher.c). */
 static void call_destroy(struct plugin_instance *instance)
 {
     struct plugin_call call = {.component = instance->component, .function = "destroy", .job = ""};

@@ -5,7 +5,6 @@
 
 #include "base/logging.h"
 #include "run/node_sandbox.h"
-#include "run/progress.h"
 #include "run/run_internal.h"
 
 /* --- shared steps --- */
@@ -39,13 +38,6 @@ static void base_report(const struct runner *runner, struct attempt *attempt, en
         .outcome = RUN_FAILED,
         .exit_code = -1,
     };
-}
-
-static void set_error(struct attempt *attempt, const char *text)
-{
-    size_t size = utf8_cut(text, strlen(text), sizeof attempt->message - 1);
-    memmove(attempt->message, text, size);
-    attempt->message[size] = '\0';
 }
 
 static void queue_finished(struct runner *runner, struct attempt *attempt)
@@ -141,82 +133,13 @@ void attempt_started(struct runner *runner, struct attempt *attempt)
 
 /* --- end --- */
 
-static enum run_status outcome_of(int32_t outcome)
-{
-    switch (outcome) {
-    case CHRONOS_OUTCOME_SUCCESS:
-        return RUN_SUCCESS;
-    case CHRONOS_OUTCOME_CANCELLED:
-        return RUN_CANCELLED;
-    case CHRONOS_OUTCOME_TIMEOUT:
-        return RUN_TIMEOUT;
-    case CHRONOS_OUTCOME_LOST:
-        return RUN_LOST;
-    default:
-        return RUN_FAILED;
-    }
-}
-
-/* The end of a plugin's process has a message, and a line in the log. */
-static void say_lost(struct attempt *attempt)
-{
-    const struct plugin_component *component = dispatcher_component(attempt->dispatcher);
-    if (attempt->message[0] != '\0')
-        return;
-    set_error(attempt, "the executor does not know how the run ended");
-    LOG_WARN("an executor has lost a run", LOG_STRING("job", attempt->job_name), LOG_STRING("executor", component->id),
-             LOG_STRING("plugin", component->plugin_name), LOG_STRING("function", "complete"));
-}
-
-/* Combines the executor's result with what it was asked to do. A success stays one, even if a cancel was in flight. */
-static void judge(struct attempt *attempt)
-{
-    struct run_report *report = &attempt->report;
-    report->outcome = outcome_of(attempt->result.outcome);
-    if (report->outcome == RUN_SUCCESS)
-        return;
-    if (attempt->cancel == REASON_TIMEOUT) {
-        char text[DURATION_TEXT_SIZE], error[ERROR_TEXT_SIZE + DURATION_TEXT_SIZE + 48];
-        duration_format(attempt->timeout_ms, text);
-        (void)snprintf(error, sizeof error, "%.*stimed out after %s (timeout of the job)",
-                       (int)run_progress_size(attempt->message), attempt->message, text);
-        report->outcome = RUN_TIMEOUT;
-        report->reason = REASON_TIMEOUT;
-        set_error(attempt, error);
-    } else if (attempt->cancel != REASON_NONE) {
-        report->outcome = RUN_CANCELLED;
-        report->reason = attempt->cancel;
-    } else if (report->outcome == RUN_CANCELLED) {
-        report->outcome = RUN_FAILED;
-        set_error(attempt, "the executor ended the run as cancelled, but the node had not cancelled it");
-    } else if (report->outcome == RUN_TIMEOUT) {
-        report->reason = REASON_TIMEOUT;
-    } else if (report->outcome == RUN_LOST) {
-        report->reason = REASON_EXECUTOR_FAILED;
-        say_lost(attempt);
-    }
-}
-
-static int64_t duration_ms(uint64_t from_ns, uint64_t to_ns)
-{
-    return to_ns > from_ns ? (int64_t)((to_ns - from_ns) / NS_PER_MS) : 0;
-}
-
 void attempt_completed(struct runner *runner, struct attempt *attempt)
 {
     struct attempt_times times = attempts_times(&runner->attempts, attempt);
-    const struct chronos_result *result = &attempt->result;
     if (attempt->in_dispatcher && times.called && attempt->phase == ATTEMPT_QUEUED && !attempt->is_found)
         count_start(runner, attempt, times.started_ms); /* the run ended before start() returned */
     base_report(runner, attempt, REPORT_FINISHED);
-    attempt->report.started_ms = times.called ? times.started_ms : 0;
-    attempt->report.duration_ms = times.called ? duration_ms(times.started_ns, times.ended_ns) : 0;
-    attempt->report.retry = (uint8_t)result->retry;
-    attempt->report.retry_after_ms = result->retry_after_ms;
-    attempt->report.exit_code = result->exit_code;
-    attempt->report.term_signal = result->term_signal;
-    attempt->report.status_code = result->status_code;
-    judge(attempt);
+    verdict_of_result(attempt, &times);
     keep_output(runner, attempt);
     runner->finished++;
     queue_finished(runner, attempt);
@@ -230,7 +153,7 @@ void attempt_never_ran(struct runner *runner, struct attempt *attempt, enum run_
     attempt->report.outcome = outcome;
     attempt->report.reason = reason;
     attempt->report.retry = CHRONOS_RETRY_NO;
-    set_error(attempt, error);
+    verdict_set_error(attempt, error);
     queue_finished(runner, attempt);
 }
 
@@ -246,7 +169,7 @@ void attempt_release(struct runner *runner, struct attempt *attempt, enum reason
     leave_dispatcher(runner, attempt);
     base_report(runner, attempt, REPORT_RELEASED);
     attempt->report.reason = reason;
-    set_error(attempt, "");
+    verdict_set_error(attempt, "");
     queue_finished(runner, attempt);
 }
 
@@ -258,11 +181,7 @@ bool attempt_write_off(struct runner *runner, struct attempt *attempt, enum run_
     struct attempt_times times = attempts_times(&runner->attempts, attempt);
     uint64_t now_ns = runner->config.clock->monotonic_ns(runner->config.clock->arg);
     base_report(runner, attempt, REPORT_FINISHED);
-    attempt->report.outcome = outcome;
-    attempt->report.reason = reason;
-    attempt->report.started_ms = times.called ? times.started_ms : 0;
-    attempt->report.duration_ms = times.called ? duration_ms(times.started_ns, now_ns) : 0;
-    set_error(attempt, error);
+    verdict_without_result(attempt, &times, now_ns, outcome, reason, error);
     keep_output(runner, attempt);
     runner->finished++;
     queue_finished(runner, attempt);
@@ -270,24 +189,6 @@ bool attempt_write_off(struct runner *runner, struct attempt *attempt, enum run_
 }
 
 /* --- cancel --- */
-
-static enum chronos_cancel_reason cancel_reason(enum reason reason)
-{
-    switch (reason) {
-    case REASON_TIMEOUT:
-        return CHRONOS_CANCEL_TIMEOUT;
-    case REASON_REPLACED:
-        return CHRONOS_CANCEL_REPLACED;
-    case REASON_JOB_DELETED:
-        return CHRONOS_CANCEL_DELETED;
-    case REASON_SHUTDOWN:
-        return CHRONOS_CANCEL_SHUTDOWN;
-    case REASON_NODE_LOSS:
-        return CHRONOS_CANCEL_LEASE;
-    default:
-        return CHRONOS_CANCEL_USER;
-    }
-}
 
 /* After a lost lease there is less time: the run must be gone when the lease ends. */
 int64_t grace_of(const struct runner *runner, enum reason reason)
@@ -305,7 +206,7 @@ void attempt_cancel(struct runner *runner, struct attempt *attempt, enum reason 
         attempt_never_ran(runner, attempt, RUN_CANCELLED, reason, "");
         return;
     }
-    dispatcher_cancel(attempt->dispatcher, attempt->token, cancel_reason(reason), grace_of(runner, reason));
+    dispatcher_cancel(attempt->dispatcher, attempt->token, verdict_cancel_reason(reason), grace_of(runner, reason));
     instances_watch(runner);
     deadline_set(runner, attempt, runner_now_ms(runner) + grace_of(runner, reason) + runner->write_off_ms, true);
 }
@@ -334,7 +235,7 @@ void attempt_disown(struct runner *runner, struct attempt *attempt)
     if (!begun) {
         leave_dispatcher(runner, attempt);
     } else if (attempts_write_off(&runner->attempts, attempt)) {
-        dispatcher_cancel(attempt->dispatcher, attempt->token, cancel_reason(REASON_NODE_LOSS),
+        dispatcher_cancel(attempt->dispatcher, attempt->token, verdict_cancel_reason(REASON_NODE_LOSS),
                           grace_of(runner, REASON_NODE_LOSS));
         instances_watch(runner);
     }

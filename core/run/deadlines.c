@@ -39,7 +39,7 @@ void deadline_clear(struct runner *runner, struct attempt *attempt)
 
 static void time_out(struct runner *runner, struct attempt *attempt)
 {
-    static const char too_long[] = "the executor did not end the run in time";
+    static const char too_long[] = VERDICT_NOT_ENDED;
     assert(attempt->phase == ATTEMPT_QUEUED || attempt->phase == ATTEMPT_RUNNING);
     if (!attempt->deadline_is_last) {
         attempt_cancel(runner, attempt, REASON_TIMEOUT);

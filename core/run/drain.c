@@ -136,6 +136,7 @@ void drain_step(struct runner *runner)
     }
     if (runner->stage == RUNNER_FLUSHING && atomic_load(&runner->writer_stopped)) {
         runner->stage = RUNNER_CLOSING;
+        local_writer_tell_stored(runner->writer);
         output_retention_end(runner);
         runner_close_handles(runner, on_all_closed, runner);
     }

@@ -13,15 +13,6 @@ void job_cache_init(struct job_cache *cache)
     map_init(&cache->jobs);
 }
 
-void job_unref(struct job *job)
-{
-    if (job == NULL || --job->references > 0)
-        return;
-    cJSON_Delete(job->document);
-    buffer_deinit(&job->variables);
-    free(job);
-}
-
 /* --- order of use --- */
 
 static void unlink_job(struct job_cache *cache, struct job *job)

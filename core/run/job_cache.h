@@ -3,30 +3,11 @@
 #ifndef CHRONOS_RUN_JOB_CACHE_H
 #define CHRONOS_RUN_JOB_CACHE_H
 
-#include "base/json.h"
 #include "base/map.h"
+#include "execute/job.h"
 #include "state/state.h"
 
 #define JOB_LEASE_LOSS_CONTINUE "continue" /* value of on_lease_loss in a job's document */
-
-struct job {
-    struct {
-        uint64_t serial, version;
-    } key;
-    cJSON *document;         /* has `config`, and perhaps more */
-    const cJSON *config;     /* NULL: none */
-    const cJSON *tags;       /* NULL: none */
-    const char *name;        /* of this version; NULL in a trial */
-    struct buffer variables; /* names, see variables_find */
-    char executor[EXECUTOR_TEXT_SIZE];
-    int64_t timeout_ms; /* 0: none */
-    uint32_t max_attempts;
-    bool outlives_lease; /* on_lease_loss: its runs continue if the node loses its lease */
-
-    uint32_t references;
-    size_t text_bytes;
-    struct job *newer, *older; /* ordered by last use */
-};
 
 struct job_cache {
     struct map jobs;
@@ -40,6 +21,5 @@ void job_cache_deinit(struct job_cache *cache);
  * invalid one. */
 must_use enum status job_cache_get(struct job_cache *cache, const struct state *state, uint64_t serial,
                                    uint32_t version, struct job **ret, struct error *err);
-void job_unref(struct job *job); /* accepts NULL */
 
 #endif

@@ -7,7 +7,7 @@
 #include "base/codec.h"
 #include "base/logging.h"
 #include "base/wake.h"
-#include "run/output_marks.h"
+#include "execute/output_marks.h"
 #include "state/history.h"
 
 enum {
@@ -33,7 +33,9 @@ struct operation {
     enum operation_kind kind;
     struct local_key key; /* for PUT_OUTPUT and PUT_MARKS */
     struct capture *capture;
-    struct buffer rows; /* for the other kinds */
+    struct buffer rows;          /* for the other kinds */
+    struct stored_waiter waiter; /* done NULL: none */
+    bool is_stored;
 };
 
 struct local_writer {
@@ -42,6 +44,7 @@ struct local_writer {
     struct wake wake;
     /* Protected by the mutex. The first operation stays in the list until it is committed, so that readers find it. */
     struct operation *head, **tail;
+    struct operation *ended; /* with a waiter that is not called yet */
     bool stopping, full, broken;
     uint64_t commits;
     size_t rows_bytes, output_bytes; /* of waiting operations */
@@ -143,19 +146,25 @@ static bool is_left_out(const struct operation *operation, enum effort effort)
            (effort >= WRITE_DELETES && operation->kind != DELETE_OUTBOX);
 }
 
-/* A report that is lost in a power failure repeats its run, so rows of the outbox do not wait for the next sync. */
-static bool has_reports(const struct operation *operation, uint32_t count)
+/* A report that is lost in a power failure repeats its run, and a host deletes output that a node has confirmed. So
+ * these do not wait for the next sync. */
+static bool is_durable(const struct operation *operation)
 {
-    for (; operation->kind != PUT_OUTBOX && count > 1; count--)
+    return operation->kind == PUT_OUTBOX || operation->waiter.done != NULL;
+}
+
+static bool has_durable(const struct operation *operation, uint32_t count)
+{
+    for (; !is_durable(operation) && count > 1; count--)
         operation = operation->next;
-    return operation->kind == PUT_OUTBOX;
+    return is_durable(operation);
 }
 
 static enum status write_some(struct local_writer *writer, const struct operation *first, uint32_t count,
                               enum effort effort, struct error *err)
 {
     struct store_txn txn = {0};
-    enum status status = local_begin(writer->config.local, has_reports(first, count), &txn, err);
+    enum status status = local_begin(writer->config.local, has_durable(first, count), &txn, err);
     const struct operation *operation = first;
     for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
         if (i > 0)
@@ -191,17 +200,19 @@ static void note_outcome(struct local_writer *writer, enum status status, bool d
         LOG_INFO("the output of runs is kept again");
 }
 
-static void write_batch(struct local_writer *writer, const struct operation *first, uint32_t count)
+/* True if the output of the batch is stored. */
+static bool write_batch(struct local_writer *writer, const struct operation *first, uint32_t count)
 {
     struct error err = {.code = STATUS_OK};
     enum status status = STATUS_NO_SPACE;
     enum effort effort = WRITE_ALL;
     if (writer->broken) /* only this thread sets it */
-        return;
+        return false;
     for (; status == STATUS_NO_SPACE && effort <= WRITE_DELETES; effort++)
         status = write_some(writer, first, count, effort, &err);
     writer->dirty = true;
     note_outcome(writer, status, effort > WRITE_ALL + 1, &err);
+    return status == STATUS_OK && effort == WRITE_ALL + 1;
 }
 
 /* --- retention --- */
@@ -325,12 +336,32 @@ static struct operation *take_done(struct local_writer *writer, uint32_t count)
     return done;
 }
 
+static void end_operations(struct local_writer *writer, struct operation *operation, bool is_stored)
+{
+    bool has_waiter = false;
+    for (struct operation *next; operation != NULL; operation = next) {
+        next = operation->next;
+        if (operation->waiter.done == NULL) {
+            free_operation(operation);
+            continue;
+        }
+        has_waiter = true;
+        operation->is_stored = is_stored;
+        wake_lock(&writer->wake);
+        operation->next = writer->ended;
+        writer->ended = operation;
+        wake_unlock(&writer->wake);
+    }
+    if (has_waiter)
+        writer->config.stored(writer->config.stopped_arg);
+}
+
 static void write_waiting(struct local_writer *writer)
 {
     uint32_t count = gather(writer);
     const struct operation *first = writer->head;
     wake_unlock(&writer->wake);
-    write_batch(writer, first, count);
+    bool is_stored = write_batch(writer, first, count);
     wake_lock(&writer->wake);
     struct operation *done = take_done(writer, count);
     for (const struct operation *operation = done; operation != NULL; operation = operation->next) {
@@ -339,11 +370,7 @@ static void write_waiting(struct local_writer *writer)
         writer->urgent -= operation->kind != PUT_MARKS;
     }
     wake_unlock(&writer->wake);
-    while (done != NULL) {
-        struct operation *next = done->next;
-        free_operation(done);
-        done = next;
-    }
+    end_operations(writer, done, is_stored);
 }
 
 static void *run(void *arg)
@@ -407,6 +434,10 @@ void local_writer_free(struct local_writer *writer)
         return;
     local_writer_stop(writer);
     (void)pthread_join(writer->thread, NULL); /* cannot fail: the thread is joined only here */
+    for (struct operation *next; writer->ended != NULL; writer->ended = next) {
+        next = writer->ended->next;
+        free_operation(writer->ended);
+    }
     wake_deinit(&writer->wake);
     free(writer);
 }
@@ -476,6 +507,32 @@ static void submit_capture(struct local_writer *writer, enum operation_kind kind
 void local_writer_put_output(struct local_writer *writer, const struct local_key *key, struct capture *capture)
 {
     submit_capture(writer, PUT_OUTPUT, key, capture);
+}
+
+bool local_writer_put_durable(struct local_writer *writer, const struct local_key *key, struct capture *capture,
+                              struct stored_waiter waiter)
+{
+    struct operation *operation = new_operation(PUT_OUTPUT);
+    if (operation == NULL)
+        return false;
+    operation->key = *key;
+    operation->capture = capture_ref(capture);
+    operation->waiter = waiter;
+    submit(writer, operation); /* it has no rows, so it fits */
+    return true;
+}
+
+void local_writer_tell_stored(struct local_writer *writer)
+{
+    wake_lock(&writer->wake);
+    struct operation *operation = writer->ended;
+    writer->ended = NULL;
+    wake_unlock(&writer->wake);
+    for (struct operation *next; operation != NULL; operation = next) {
+        next = operation->next;
+        operation->waiter.done(operation->waiter.arg, operation->waiter.token, operation->is_stored);
+        free_operation(operation);
+    }
 }
 
 void local_writer_put_marks(struct local_writer *writer, const struct local_key *key, struct capture *capture)

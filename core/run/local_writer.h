@@ -4,7 +4,7 @@
 #define CHRONOS_RUN_LOCAL_WRITER_H
 
 #include "base/clock.h"
-#include "run/capture.h"
+#include "execute/capture.h"
 #include "run/local_store.h"
 #include "state/state.h"
 
@@ -18,7 +18,8 @@ struct local_writer_config {
     int64_t output_retention_ms; /* 0: without limit */
     bool keeps_newest;           /* old output is only deleted by local_writer_sweep */
     void (*stopped)(void *arg);  /* called on the thread when it has written everything and ends */
-    void *stopped_arg;
+    void (*stored)(void *arg);   /* called on the thread when local_writer_tell_stored has work */
+    void *stopped_arg;           /* of both */
 };
 
 must_use enum status local_writer_start(const struct local_writer_config *config, struct local_writer **ret,
@@ -27,6 +28,15 @@ must_use enum status local_writer_start(const struct local_writer_config *config
 /* Loop thread. These functions do not fail: what cannot be written is logged and dropped; reports are still
  * sent as long as the node runs. */
 void local_writer_put_output(struct local_writer *writer, const struct local_key *key, struct capture *capture);
+struct stored_waiter {
+    void (*done)(void *arg, uint64_t token, bool is_stored);
+    void *arg;
+    uint64_t token;
+};
+/* The same in a durable commit, after which local_writer_tell_stored calls the waiter. False: out of memory. */
+must_use bool local_writer_put_durable(struct local_writer *writer, const struct local_key *key,
+                                       struct capture *capture, struct stored_waiter waiter);
+void local_writer_tell_stored(struct local_writer *writer);
 /* Stores only the marks, because the run's record has the text. */
 void local_writer_put_marks(struct local_writer *writer, const struct local_key *key, struct capture *capture);
 /* Rows for the outbox, one after the other: key, u32 size, row (local_outbox_row). Empties the buffer. */

@@ -40,7 +40,7 @@ int32_t reattach_keep(struct dispatcher *dispatcher, uint64_t token, uint32_t ve
     put_blob(&row, data.data, data.size);
     struct local_key key = local_key(&execution, number);
     if (row.failed == STATUS_OK)
-        local_writer_put_kept(config->writer, &key, buffer_bytes(&row));
+        local_writer_put_kept(config->keep_arg, &key, buffer_bytes(&row));
     int32_t code = row.failed == STATUS_OK ? CHRONOS_OK : CHRONOS_NOMEM;
     buffer_deinit(&row);
     return code;

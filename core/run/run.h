@@ -103,7 +103,8 @@ must_use enum status runner_host_output_append(struct runner *runner, const stru
                                                uint64_t offset, struct bytes data, struct error *err);
 /* Ends the output and stores it in local/. Calls `done` once, on the loop, not during this call, and at the latest
  * before `drained`. is_stored: it is durable. If not (a full disk), zero the output_digest of a truncated report.
- * After an error `done` is not called, and the output is dropped. NOT_FOUND: it is not open. NO_SPACE. */
+ * After an error `done` is not called, and the output is dropped. NOT_FOUND: it is not open. NO_SPACE. SHUTTING_DOWN:
+ * the agent should send it to another node. */
 must_use enum status runner_host_output_store(struct runner *runner, const struct id *id, uint32_t attempt,
                                               void (*done)(void *arg, uint64_t token, bool is_stored), void *arg,
                                               uint64_t token, struct error *err);

@@ -2,8 +2,10 @@
 #ifndef CHRONOS_RUN_RUN_INTERNAL_H
 #define CHRONOS_RUN_RUN_INTERNAL_H
 
-#include "run/attempts.h"
-#include "run/dispatcher.h"
+#include "execute/attempts.h"
+#include "execute/dispatcher.h"
+#include "execute/verdict.h"
+#include "run/host_outputs.h"
 #include "run/job_cache.h"
 #include "run/local_writer.h"
 #include "run/reattach.h"
@@ -12,7 +14,6 @@
 #include "state/team.h"
 
 enum {
-    WRITE_OFF_MS = 5000, /* time after the grace period in which an executor must end a cancelled run */
     REPORTS_PER_COMMAND = 512,
     REPORT_RETRY_MS = 100, /* a new leader is usually elected within this time */
     START_REPORT_MS = 50,  /* a run that ends earlier is reported once */
@@ -95,6 +96,7 @@ struct runner {
     uint32_t instance_count;
     struct attempts attempts;
     struct capture_budget budget;
+    struct host_outputs host_outputs;
     struct job_cache jobs;
     struct node_sandbox *sandbox; /* NULL: none */
     struct teams teams;
@@ -237,6 +239,9 @@ void output_retention_end(struct runner *runner); /* the writer has stopped, or 
 /* --- team.c --- */
 
 void runner_teams_change(struct runner *runner, struct bytes change); /* the row of a CHANGE_RESOURCE */
+/* *ret NULL: the job is in no team. */
+must_use enum status runner_find_team(struct runner *runner, const struct job *job, const struct team **ret,
+                                      struct error *err);
 /* Both need the attempt's job and dispatcher. After an error the attempt must not start. `team` NULL: none. */
 must_use enum status attempt_join_team(struct attempt *attempt, const struct team *team, struct error *err);
 must_use enum status attempt_find_team(struct runner *runner, struct attempt *attempt, struct error *err);

@@ -9,7 +9,7 @@
 #include "base/logging.h"
 #include "plugin/call.h"
 #include "plugin/thread.h"
-#include "run/params.h"
+#include "execute/params.h"
 
 int64_t runner_now_ms(const struct runner *runner)
 {
@@ -39,12 +39,18 @@ static void take_news(struct runner *runner, struct attempt *attempt)
     attempts_reap(&runner->attempts, attempt);
 }
 
+static void wake_loop(void *async)
+{
+    (void)uv_async_send(async); /* fails only on a closed handle, and attempts_stop_posting comes before that */
+}
+
 static void on_wakeup(uv_async_t *async)
 {
     struct runner *runner = async->data;
     struct attempt *attempt;
     while ((attempt = attempts_take_posted(&runner->attempts)) != NULL)
         take_news(runner, attempt);
+    local_writer_tell_stored(runner->writer);
     instances_check(runner);
     announce(runner); /* it may have waited for surviving runs */
     reports_flush(runner);
@@ -141,6 +147,12 @@ static void on_writer_stopped(void *arg)
     attempts_wake(&runner->attempts);
 }
 
+static void on_writer_stored(void *arg)
+{
+    struct runner *runner = arg;
+    attempts_wake(&runner->attempts);
+}
+
 static enum status open_local(struct runner *runner, struct error *err)
 {
     const struct runner_config *config = &runner->config;
@@ -153,6 +165,7 @@ static enum status open_local(struct runner *runner, struct error *err)
                                          .output_retention_ms = config->output_retention_ms,
                                          .keeps_newest = config->keeps_newest_output,
                                          .stopped = on_writer_stopped,
+                                         .stored = on_writer_stored,
                                          .stopped_arg = runner};
     return local_writer_start(&writer, &runner->writer, err);
 }
@@ -183,7 +196,8 @@ static enum status make_instances(struct runner *runner, const struct runner_con
             .trace_sample_rate = config->trace_sample_rate,
             .keys = config->keys,
             .attempts = &runner->attempts,
-            .writer = runner->writer};
+            .keep = reattach_keep,
+            .keep_arg = runner->writer};
         if (strlen(made.component->id) >= EXECUTOR_TEXT_SIZE || instance_find(runner, made.component->id) != NULL)
             return error_set(err, STATUS_INVALID, "executor \"%.64s\" has too long a name or is given twice",
                              made.component->id);
@@ -246,7 +260,8 @@ enum status runner_new(const struct runner_config *config, struct runner **ret, 
     runner->start_report_ms = START_REPORT_MS;
     runner->budget.limit_bytes = CAPTURED_TOTAL_MAX;
     attempts_init(&runner->attempts, config->clock, &runner->budget, (size_t)config->captured_output_bytes,
-                  config->replicated_output_bytes, &runner->handles->wakeup);
+                  config->replicated_output_bytes, wake_loop, &runner->handles->wakeup);
+    host_outputs_init(&runner->host_outputs);
     job_cache_init(&runner->jobs);
     runner->sandbox = node_sandbox_new(config);
     heap_init(&runner->deadlines);
@@ -294,6 +309,7 @@ void runner_free(struct runner *runner)
         return; /* a plugin may still call back, so everything that it can reach stays until the process ends */
     heap_deinit(&runner->deadlines);
     drop_jobs(runner);
+    host_outputs_deinit(&runner->host_outputs);
     attempts_deinit(&runner->attempts);
     job_cache_deinit(&runner->jobs);
     node_sandbox_free(runner->sandbox);
@@ -412,6 +428,8 @@ enum status runner_output(struct runner *runner, const struct id *execution, uin
     struct capture *capture = attempt != NULL ? attempts_capture(&runner->attempts, attempt) : NULL;
     uint64_t total = 0;
     enum status status = STATUS_OK;
+    if (attempt == NULL && (capture = host_outputs_find(&runner->host_outputs, &key)) != NULL)
+        done = false;
     if (capture == NULL && attempt == NULL && runner->writer != NULL)
         capture = local_writer_find_output(runner->writer, &key, false);
     if (capture != NULL)
@@ -433,6 +451,8 @@ enum status runner_output_marks(struct runner *runner, const struct id *executio
     struct local_key key = local_key(execution, attempt_number);
     const struct attempt *attempt = attempts_find(&runner->attempts, execution, attempt_number);
     struct capture *capture = attempt != NULL ? attempts_capture(&runner->attempts, attempt) : NULL;
+    if (capture == NULL)
+        capture = host_outputs_find(&runner->host_outputs, &key);
     if (capture == NULL && runner->writer != NULL)
         capture = local_writer_find_output(runner->writer, &key, true);
     enum status status = STATUS_OK;

@@ -6,7 +6,7 @@
 
 #include "base/codec.h"
 #include "base/logging.h"
-#include "run/crash_notes.h"
+#include "execute/crash_notes.h"
 #include "run/run_internal.h"
 #include "state/level.h"
 

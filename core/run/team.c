@@ -26,10 +26,8 @@ static enum status load_teams(struct runner *runner, struct error *err)
 
 /* The present team of the job counts. Without one, that of the run's version does: deleting a job must not free its
  * waiting runs from the team's user. */
-static enum status find_team(struct runner *runner, const struct attempt *attempt, const struct team **ret,
-                             struct error *err)
+static enum status find_team(struct runner *runner, const struct job *job, const struct team **ret, struct error *err)
 {
-    const struct job *job = attempt->job;
     const struct team *present = NULL;
     struct state_view view;
     struct job_spec spec;
@@ -96,11 +94,19 @@ enum status attempt_join_team(struct attempt *attempt, const struct team *team, 
     return give_user(attempt, dispatcher_component(attempt->dispatcher)->schema, team->user, err);
 }
 
+enum status runner_find_team(struct runner *runner, const struct job *job, const struct team **ret, struct error *err)
+{
+    enum status status = runner->has_teams ? STATUS_OK : load_teams(runner, err);
+    if (status == STATUS_OK && runner->teams.count > 0)
+        return find_team(runner, job, ret, err);
+    if (status == STATUS_OK)
+        *ret = NULL;
+    return status;
+}
+
 enum status attempt_find_team(struct runner *runner, struct attempt *attempt, struct error *err)
 {
     const struct team *team = NULL;
-    enum status status = runner->has_teams ? STATUS_OK : load_teams(runner, err);
-    if (status == STATUS_OK && runner->teams.count > 0)
-        status = find_team(runner, attempt, &team, err);
+    enum status status = runner_find_team(runner, attempt->job, &team, err);
     return status == STATUS_OK ? attempt_join_team(attempt, team, err) : status;
 }

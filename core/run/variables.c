@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "secrets/variable.h"
 #include "state/rows/members.h"
 
 /* --- names --- */
@@ -74,7 +73,7 @@ enum status variables_take(const struct state *state, struct bytes names, struct
 
 /* --- scopes --- */
 
-static const char withheld[] = "-"; /* in place of a document */
+static const char withheld[] = {ASSIGNED_WITHHELD, '\0'}; /* in place of a document */
 
 /* The present tags count, also for a run of an older version. A deleted job has those of its run's version. */
 static bool job_has_tags(const struct state *state, const struct job *job, struct bytes tags)
@@ -119,45 +118,4 @@ void variables_withhold(struct buffer *rows, const struct variables_user *user)
         memmove(document + sizeof withheld, document + size, rows->size - at - size);
         rows->size -= size - sizeof withheld;
     }
-}
-
-/* --- values --- */
-
-/* Size 0: there is none. */
-static struct bytes find_row(struct bytes rows, const char *wanted)
-{
-    const char *name = texts_next(rows, NULL);
-    while (name != NULL) {
-        const char *document = texts_next(rows, name);
-        if (strcmp(name, wanted) == 0)
-            return (struct bytes){document, strlen(document)};
-        name = texts_next(rows, document);
-    }
-    return (struct bytes){NULL, 0};
-}
-
-static enum status resolve(void *arg, const char *kind, const char *name, struct buffer *out, struct error *err)
-{
-    const struct variables *variables = arg;
-    struct variable ignored;
-    if (strcmp(kind, "var") != 0)
-        return plugin_secret_resolver_jobs.resolve(plugin_secret_resolver_jobs.arg, kind, name, out, err);
-    struct bytes document = find_row(variables->rows, name);
-    if (document.size == 0)
-        return error_set(err, STATUS_NOT_FOUND, "there is no variable \"%.128s\"", name);
-    if (strcmp(document.data, withheld) == 0)
-        return error_set(err, STATUS_FORBIDDEN, "the variable \"%.128s\" serves only jobs that have its tags", name);
-    return variable_read(variables->keys, name, document, &ignored, out, err);
-}
-
-struct plugin_secret_resolver variables_resolver(struct variables *variables)
-{
-    return (struct plugin_secret_resolver){.resolve = resolve, .arg = variables};
-}
-
-bool variables_is_secret(const struct variables *variables, const char *name)
-{
-    struct variable variable;
-    struct error ignored; /* the resolver reports it */
-    return variable_look(name, find_row(variables->rows, name), &variable, &ignored) != STATUS_OK || variable.is_secret;
 }

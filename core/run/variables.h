@@ -4,9 +4,8 @@
 #define CHRONOS_RUN_VARIABLES_H
 
 #include "base/scope.h"
-#include "options/schema.h"
+#include "execute/variable_values.h"
 #include "run/job_cache.h"
-#include "secrets/keyring.h"
 #include "state/state.h"
 
 /* Adds the names in a normalised JSON text to `names` (state/rows/members.h), also those that are escaped and so are
@@ -24,14 +23,5 @@ struct variables_user {
 };
 /* Withholds the variables with tags that this user may not use: a reference to one fails the attempt. [loop] */
 void variables_withhold(struct buffer *rows, const struct variables_user *user);
-
-/* Resolves ${var:NAME} from these rows, and other references as plugin_secret_resolver_jobs does. `keys` may be
- * NULL. */
-struct variables {
-    struct bytes rows;
-    const struct keyring *keys;
-};
-struct plugin_secret_resolver variables_resolver(struct variables *variables); /* borrows it */
-bool variables_is_secret(const struct variables *variables, const char *name); /* also true if it cannot be read */
 
 #endif

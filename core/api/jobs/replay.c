@@ -5,7 +5,7 @@
 
 #include "history/run_json.h"
 #include "job/masks.h"
-#include "run/params.h"
+#include "execute/params.h"
 
 static enum status read_answer(const struct execution_row *row, struct job_replay *ret, struct error *err)
 {

@@ -22,7 +22,7 @@ struct reading {
     bool is_complete;
     bool has_lines; /* the answer is a list of lines, without the first `after` ones */
     uint64_t after;
-    struct buffer marks; /* for lines: run/output_marks.h; empty: unknown */
+    struct buffer marks; /* for lines: execute/output_marks.h; empty: unknown */
     bool is_asking_marks;
 };
 void reading_init(struct reading *reading); /* keeps what the caller asks for: execution, attempt, offset, limit */

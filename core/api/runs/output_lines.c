@@ -4,7 +4,7 @@
 #include <chronos/host.h>
 #include <string.h>
 
-#include "run/output_marks.h"
+#include "execute/output_marks.h"
 
 static const char *stream_name(uint8_t stream)
 {

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/limits.h"
-#include "run/attempts.h"
+#include "execute/attempts.h"
 
 static void add_event(struct json_writer *w, const char *kind, const char *prefix, int number, const char *error)
 {

@@ -325,7 +325,7 @@ static void test_table_is_bounded(void **state)
     struct open_run run = {.attempt = 1};
     struct error err;
     (void)state;
-    attempts_init(&attempts, &clock_system, &budget, 0, 0, NULL);
+    attempts_init(&attempts, &clock_system, &budget, 0, 0, NULL, NULL);
     for (uint32_t i = 0; i < RUN_ATTEMPTS_MAX; i++) {
         memcpy(run.execution.bytes, &i, sizeof i);
         OK(attempts_add(&attempts, &run, &attempt, &failure));

@@ -11,8 +11,8 @@
 
 #include <openssl/sha.h>
 
-#include "run/capture.h"
-#include "run/output_marks.h"
+#include "execute/capture.h"
+#include "execute/output_marks.h"
 
 static struct capture_budget budget;
 static struct error err;

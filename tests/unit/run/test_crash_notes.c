@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "run/crash_notes.h"
+#include "execute/crash_notes.h"
 
 static char directory[256];
 static const struct plugin_component ftp = {.id = "ftp", .plugin_version = "1.2"};

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "run/attempts.h"
-#include "run/secret_forms.h"
+#include "execute/attempts.h"
+#include "execute/secret_forms.h"
 
 enum { RUNS = 4 };
 
@@ -27,7 +27,7 @@ static int setup(void **state)
     struct place *place = calloc(1, sizeof *place);
     struct error err;
     assert_non_null(place);
-    attempts_init(&place->attempts, &clock_system, &budget, 1024, 1024, NULL);
+    attempts_init(&place->attempts, &clock_system, &budget, 1024, 1024, NULL, NULL);
     for (uint8_t i = 0; i < RUNS; i++) {
         const struct open_run run = {.execution.bytes = {i}, .attempt = 1, .job_name = "nightly"};
         assert_int_equal(attempts_add(&place->attempts, &run, &place->runs[i], &err), STATUS_OK);

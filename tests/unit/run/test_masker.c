@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/limits.h"
-#include "run/masker.h"
-#include "run/secret_forms.h"
+#include "execute/masker.h"
+#include "execute/secret_forms.h"
 
 #define MASK "********"
 

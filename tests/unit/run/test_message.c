@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "run/attempts.h"
-#include "run/message.h"
+#include "execute/attempts.h"
+#include "execute/message.h"
 
 static const char *get(const struct run_message *message, const char *key)
 {

@@ -11,7 +11,7 @@
 
 #include <chronos/plugin_context.h>
 
-#include "run/params.h"
+#include "execute/params.h"
 
 static cJSON *parse(const char *text)
 {

@@ -1,4 +1,4 @@
-/* The context of a notification: its events as JSON. The node that sends it makes the words (run/message.c). */
+/* The context of a notification: its events as JSON. The node that sends it makes the words (execute/message.c). */
 #include <string.h>
 
 #include "base/json.h"

@@ -1,21 +1,20 @@
-/* The attempts that this node knows: by token for executors, by run id for the applied state.
+/* The attempts that this node or supervisor knows: by token for executors, by run id for the applied state.
  *
  * Threads: fields marked [loop] belong to the loop. Fields marked [lock] are shared with the dispatchers and with
  * the threads of plugins, under the table's lock; while holding it, take no other lock. All other fields are set
  * before a dispatcher gets the attempt, and do not change. */
-#ifndef CHRONOS_RUN_ATTEMPTS_H
-#define CHRONOS_RUN_ATTEMPTS_H
+#ifndef CHRONOS_EXECUTE_ATTEMPTS_H
+#define CHRONOS_EXECUTE_ATTEMPTS_H
 
 #include <pthread.h>
-#include <uv.h>
 
 #include <chronos/executor.h>
 
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/map.h"
-#include "run/capture.h"
-#include "run/masker.h"
+#include "execute/capture.h"
+#include "execute/masker.h"
 #include "state/command.h"
 
 struct dispatcher;
@@ -36,7 +35,8 @@ struct attempt {
     uint32_t number;
     uint32_t job_version;
     enum run_trigger trigger;
-    bool pinned; /* placement `all`: one of the runs that the slot has on each node */
+    bool pinned;    /* placement `all`: one of the runs that the slot has on each node */
+    bool shares_id; /* on a host: other hosts have the same run */
     int64_t scheduled_ms;
     uint64_t fencing_number; /* 0: it holds no lock */
     char job_name[JOB_NAME_TEXT_SIZE];
@@ -115,7 +115,8 @@ struct attempts {
     struct attempt **slots; /* NULL: free */
     uint32_t capacity;
     struct attempt *posted, **posted_tail;
-    uv_async_t *wakeup; /* NULL: the loop is not notified any more */
+    void (*wake)(void *arg); /* notifies the loop; NULL: not any more */
+    void *wake_arg;
     /* [loop] */
     uint32_t *free_slots, free_count;
     uint64_t generation;
@@ -124,7 +125,7 @@ struct attempts {
 };
 
 void attempts_init(struct attempts *attempts, const struct clock *clock, struct capture_budget *budget,
-                   size_t captured_max, size_t tail_bytes, uv_async_t *wakeup);
+                   size_t captured_max, size_t tail_bytes, void (*wake)(void *arg), void *wake_arg);
 void attempts_deinit(struct attempts *attempts); /* frees all attempts; no plugin may run any more */
 
 /* [loop] */

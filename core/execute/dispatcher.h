@@ -1,10 +1,10 @@
 /* One thread per executor instance, which makes all calls to start, cancel and drain runs, so that the loop never
  * waits for a plugin (docs/reference/plugins.md, "Threads"). */
-#ifndef CHRONOS_RUN_DISPATCHER_H
-#define CHRONOS_RUN_DISPATCHER_H
+#ifndef CHRONOS_EXECUTE_DISPATCHER_H
+#define CHRONOS_EXECUTE_DISPATCHER_H
 
 #include "plugin/instance.h"
-#include "run/attempts.h"
+#include "execute/attempts.h"
 
 enum { SLOW_CALL_MS = 50 }; /* slower calls into a plugin are logged */
 
@@ -20,7 +20,9 @@ struct dispatcher_config {
     uint32_t trace_sample_rate; /* see trace_is_sampled */
     const struct keyring *keys; /* of secret variables; NULL: none */
     struct attempts *attempts;
-    struct local_writer *writer;
+    /* [any] Keeps data that finds a run after a restart; returns an ABI status code. NULL: runs are not found again. */
+    int32_t (*keep)(struct dispatcher *dispatcher, uint64_t token, uint32_t version, struct bytes data);
+    void *keep_arg;
 };
 
 must_use enum status dispatcher_new(const struct dispatcher_config *config, struct dispatcher **ret, struct error *err);

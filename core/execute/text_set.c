@@ -1,4 +1,4 @@
-#include "run/text_set.h"
+#include "execute/text_set.h"
 
 #include <stdlib.h>
 

@@ -1,13 +1,13 @@
 /* What an executor gets to know about an attempt. Reads secrets from files, so do not call run_params on the loop. */
-#ifndef CHRONOS_RUN_PARAMS_H
-#define CHRONOS_RUN_PARAMS_H
+#ifndef CHRONOS_EXECUTE_PARAMS_H
+#define CHRONOS_EXECUTE_PARAMS_H
 
 #include "options/schema.h"
 #include "plugin/registry.h"
-#include "run/attempts.h"
-#include "run/job_cache.h"
-#include "run/message.h"
-#include "run/variables.h"
+#include "execute/attempts.h"
+#include "execute/job.h"
+#include "execute/message.h"
+#include "execute/variable_values.h"
 #include "trace/context.h"
 
 /* Applies an RFC 7396 merge patch to `config` (NULL: {}). Returns a new value; NULL: no memory. */
@@ -18,10 +18,12 @@ cJSON *config_merge(const cJSON *config, const cJSON *patch);
 must_use enum status run_params(const struct plugin_component *component, struct attempt *attempt,
                                 const struct keyring *keys, struct plugin_params *ret, struct error *err);
 
+enum { RUN_PLACE_NAME_MAX = 253 }; /* of a node or host */
+
 struct run_environment {
     struct chronos_run run;
     char job_id[ID_TEXT_SIZE], execution_id[ID_TEXT_SIZE];
-    char idempotency_key[ID_TEXT_SIZE + TIME_TEXT_SIZE + NODE_TEXT_SIZE + 1];
+    char idempotency_key[ID_TEXT_SIZE + TIME_TEXT_SIZE + RUN_PLACE_NAME_MAX + 2];
     char traceparent[TRACEPARENT_SIZE];
 };
 /* The strings of the run are in `ret` and in the arguments. sample_rate: see trace_is_sampled. */

@@ -1,5 +1,5 @@
 /* Words and order of a message. Many events must stay readable: one line each, the serious ones first. */
-#include "run/message.h"
+#include "execute/message.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/scalar.h"
-#include "run/attempts.h"
+#include "execute/attempts.h"
 #include "sandbox/obstacles.h"
 #include "state/rows/record.h"
 #include "state/rows/rules.h"

@@ -1,8 +1,8 @@
 /* The file <data_dir>/plugin-calls: which runs the executors have that run in the daemon. A plugin that crashes there
  * ends the process; the next one reads the file and reports the affected runs to the cluster (strikes.h). The file is
  * mapped and never synced: a power cut is not a plugin's fault. docs/internals/formats.md has the layout. */
-#ifndef CHRONOS_RUN_CRASH_NOTES_H
-#define CHRONOS_RUN_CRASH_NOTES_H
+#ifndef CHRONOS_EXECUTE_CRASH_NOTES_H
+#define CHRONOS_EXECUTE_CRASH_NOTES_H
 
 #include "plugin/registry.h"
 #include "state/rows/record.h"

@@ -1,8 +1,8 @@
 /* Finds many texts at once in a stream of bytes, in linear time (Aho-Corasick). A state of the automaton is made when
  * the stream first reaches it, so a long text that never occurs costs only its copy. Wipes its copies. One thread at a
  * time. */
-#ifndef CHRONOS_RUN_TEXT_SET_H
-#define CHRONOS_RUN_TEXT_SET_H
+#ifndef CHRONOS_EXECUTE_TEXT_SET_H
+#define CHRONOS_EXECUTE_TEXT_SET_H
 
 #include "base/buffer.h"
 

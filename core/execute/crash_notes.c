@@ -1,4 +1,4 @@
-#include "run/crash_notes.h"
+#include "execute/crash_notes.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "run/output_marks.h"
+#include "execute/output_marks.h"
 
 #include <stdlib.h>
 

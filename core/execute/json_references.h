@@ -1,7 +1,7 @@
 /* References in content that is JSON, such as a body: inside a string, their values get the escapes of JSON. An
  * executor cannot do that, because it sees only the resolved text. Blocks as the resolver does. */
-#ifndef CHRONOS_RUN_JSON_REFERENCES_H
-#define CHRONOS_RUN_JSON_REFERENCES_H
+#ifndef CHRONOS_EXECUTE_JSON_REFERENCES_H
+#define CHRONOS_EXECUTE_JSON_REFERENCES_H
 
 #include "options/schema.h"
 

@@ -1,4 +1,4 @@
-#include "run/secret_forms.h"
+#include "execute/secret_forms.h"
 
 #include <stdlib.h>
 

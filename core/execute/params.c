@@ -1,4 +1,4 @@
-#include "run/params.h"
+#include "execute/params.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -6,8 +6,8 @@
 
 #include "base/codec.h"
 #include "base/map.h"
-#include "run/json_references.h"
-#include "run/secret_forms.h"
+#include "execute/json_references.h"
+#include "execute/secret_forms.h"
 
 /* --- overrides --- */
 
@@ -215,7 +215,8 @@ static void write_idempotency_key(struct run_environment *env, const struct atte
                        attempt->pinned ? ":" : "", attempt->pinned ? node_id : "");
         return;
     default:
-        memcpy(env->idempotency_key, env->execution_id, sizeof env->execution_id);
+        (void)snprintf(env->idempotency_key, sizeof env->idempotency_key, "%s%s%s", env->execution_id,
+                       attempt->shares_id ? ":" : "", attempt->shares_id ? node_id : "");
     }
 }
 

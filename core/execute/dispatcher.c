@@ -1,4 +1,4 @@
-#include "run/dispatcher.h"
+#include "execute/dispatcher.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,10 +11,9 @@
 #include "base/wake.h"
 #include "plugin/call.h"
 #include "plugin/thread.h"
-#include "run/crash_notes.h"
-#include "run/params.h"
-#include "run/progress.h"
-#include "run/reattach.h"
+#include "execute/crash_notes.h"
+#include "execute/params.h"
+#include "execute/progress.h"
 
 /* The end of an isolated plugin has the deadline of the call, and some time to collect its processes. */
 enum { FREE_WAIT_MS = 5000, DESTROY_WAIT_MS = 8000, NS_PER_MS = 1000000 };
@@ -337,7 +336,8 @@ static void sink_defer(void *arg, uint64_t token, bool waits)
 
 static int32_t sink_keep(void *arg, uint64_t token, uint32_t version, const struct chronos_bytes *data)
 {
-    return reattach_keep(arg, token, version, (struct bytes){data->data, (size_t)data->size});
+    struct dispatcher *dispatcher = arg;
+    return dispatcher->config.keep(dispatcher, token, version, (struct bytes){data->data, (size_t)data->size});
 }
 
 /* Call it with the lock held. */
@@ -407,17 +407,18 @@ enum status dispatcher_new(const struct dispatcher_config *config, struct dispat
     dispatcher->ops = &config->component->ops.executor;
     wake_init(&dispatcher->wake);
     dispatcher->is_down = config->component->isolated != NULL; /* until its process works */
-    const struct plugin_sink sink = {.complete = sink_complete,
-                                     .output = sink_output,
-                                     .failed = sink_failed,
-                                     .arg = dispatcher,
-                                     .keep = config->component->isolated == NULL ? sink_keep : NULL,
-                                     .defer = sink_defer,
-                                     .ended = sink_ended,
-                                     .resumed = sink_resumed,
-                                     .mask = sink_mask,
-                                     .clean = sink_clean,
-                                     .name_job = sink_name_job};
+    const struct plugin_sink sink = {
+        .complete = sink_complete,
+        .output = sink_output,
+        .failed = sink_failed,
+        .arg = dispatcher,
+        .keep = config->component->isolated == NULL && config->keep != NULL ? sink_keep : NULL,
+        .defer = sink_defer,
+        .ended = sink_ended,
+        .resumed = sink_resumed,
+        .mask = sink_mask,
+        .clean = sink_clean,
+        .name_job = sink_name_job};
     enum status status = plugin_instance_new(config->component, config->component->id, config->options, config->clock,
                                              &sink, &dispatcher->instance, err);
     if (status == STATUS_OK) {

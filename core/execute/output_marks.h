@@ -2,8 +2,8 @@
  * neighbours are joined, so that times become less exact.
  *
  * Encoded: u8 format, then for each mark u64 offset, i64 time, u8 stream. */
-#ifndef CHRONOS_RUN_OUTPUT_MARKS_H
-#define CHRONOS_RUN_OUTPUT_MARKS_H
+#ifndef CHRONOS_EXECUTE_OUTPUT_MARKS_H
+#define CHRONOS_EXECUTE_OUTPUT_MARKS_H
 
 #include <stdbool.h>
 

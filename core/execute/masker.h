@@ -2,11 +2,11 @@
  * mask. If a text was cut after the first RUN_SECRET_MIN or more bytes of a secret, these get one too.
  *
  * Any thread. It has a lock of its own, and takes no other. The last reference frees it. */
-#ifndef CHRONOS_RUN_MASKER_H
-#define CHRONOS_RUN_MASKER_H
+#ifndef CHRONOS_EXECUTE_MASKER_H
+#define CHRONOS_EXECUTE_MASKER_H
 
 #include "base/error.h"
-#include "run/text_set.h"
+#include "execute/text_set.h"
 
 /* Each stream has its own partial match, because streams can interleave at any byte. */
 enum { MASKER_STREAMS = 6 };

@@ -1,4 +1,4 @@
-#include "run/masker.h"
+#include "execute/masker.h"
 
 #include <assert.h>
 #include <pthread.h>

@@ -3,8 +3,8 @@
  *
  * Threads share a capture: the plugin's write it, the loop reads it live, the local writer stores it. The last
  * reference frees it. */
-#ifndef CHRONOS_RUN_CAPTURE_H
-#define CHRONOS_RUN_CAPTURE_H
+#ifndef CHRONOS_EXECUTE_CAPTURE_H
+#define CHRONOS_EXECUTE_CAPTURE_H
 
 #include <stdatomic.h>
 
@@ -13,6 +13,8 @@
 #include "state/command.h"
 
 struct capture;
+
+enum { CAPTURE_GAP_LINE_MAX = 48 }; /* a text may be longer than the limit by so many bytes */
 
 /* The memory of all captures on a node, and statistics about the output of plugins. */
 struct capture_budget {

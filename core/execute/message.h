@@ -1,6 +1,6 @@
 /* The content of a notification, as executors get it: `context` of struct chronos_run. */
-#ifndef CHRONOS_RUN_MESSAGE_H
-#define CHRONOS_RUN_MESSAGE_H
+#ifndef CHRONOS_EXECUTE_MESSAGE_H
+#define CHRONOS_EXECUTE_MESSAGE_H
 
 #include <chronos/abi.h>
 

@@ -1,4 +1,4 @@
-#include "run/attempts.h"
+#include "execute/attempts.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include <chronos/host.h>
 
 #include "base/limits.h"
-#include "run/progress.h"
+#include "execute/progress.h"
 
 /* A token has a generation, which always increases, and the index in the table, so it never repeats. */
 enum { SLOT_BITS = 20, FIRST_CAPACITY = 64, NS_PER_MS = 1000000 };
@@ -31,10 +31,14 @@ static void unlock(struct attempts *attempts)
 }
 
 void attempts_init(struct attempts *attempts, const struct clock *clock, struct capture_budget *budget,
-                   size_t captured_max, size_t tail_bytes, uv_async_t *wakeup)
+                   size_t captured_max, size_t tail_bytes, void (*wake)(void *arg), void *wake_arg)
 {
-    *attempts = (struct attempts){
-        .clock = clock, .budget = budget, .captured_max = captured_max, .tail_bytes = tail_bytes, .wakeup = wakeup};
+    *attempts = (struct attempts){.clock = clock,
+                                  .budget = budget,
+                                  .captured_max = captured_max,
+                                  .tail_bytes = tail_bytes,
+                                  .wake = wake,
+                                  .wake_arg = wake_arg};
     (void)pthread_mutex_init(&attempts->lock, NULL); /* needs no resource that could run out */
     attempts->posted_tail = &attempts->posted;
     map_init(&attempts->by_execution);
@@ -291,8 +295,8 @@ struct capture *attempts_capture(struct attempts *attempts, const struct attempt
 
 static void wake(struct attempts *attempts)
 {
-    if (attempts->wakeup != NULL)
-        (void)uv_async_send(attempts->wakeup); /* fails only on a closed handle, and `wakeup` is NULL before that */
+    if (attempts->wake != NULL)
+        attempts->wake(attempts->wake_arg);
 }
 
 static void post(struct attempts *attempts, struct attempt *attempt)
@@ -318,7 +322,7 @@ void attempts_wake(struct attempts *attempts)
 void attempts_stop_posting(struct attempts *attempts)
 {
     lock(attempts);
-    attempts->wakeup = NULL;
+    attempts->wake = NULL;
     unlock(attempts);
 }
 

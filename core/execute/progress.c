@@ -1,11 +1,11 @@
-#include "run/progress.h"
+#include "execute/progress.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include <chronos/plugin_context.h>
 
-#include "run/attempts.h"
+#include "execute/attempts.h"
 
 size_t run_progress_size(const char *error)
 {

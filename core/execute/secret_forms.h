@@ -1,8 +1,8 @@
 /* The forms in which a secret can appear in the output or error of a run. Pure. */
-#ifndef CHRONOS_RUN_SECRET_FORMS_H
-#define CHRONOS_RUN_SECRET_FORMS_H
+#ifndef CHRONOS_EXECUTE_SECRET_FORMS_H
+#define CHRONOS_EXECUTE_SECRET_FORMS_H
 
-#include "run/text_set.h"
+#include "execute/text_set.h"
 
 /* Adds the secret without white space at its ends, each of its lines, and its encodings in JSON, URLs, CSV and base64.
  * Of a JSON object it adds the text values in these forms, in place of the lines. Adds nothing that is shorter than

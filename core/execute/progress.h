@@ -1,9 +1,9 @@
 /* Carries the progress of a notification from one attempt to the next. It is the beginning of an attempt's error
  * (PLUGIN_PROGRESS_PREFIX in chronos/plugin_context.h), which the state replicates. Pure. */
-#ifndef CHRONOS_RUN_PROGRESS_H
-#define CHRONOS_RUN_PROGRESS_H
+#ifndef CHRONOS_EXECUTE_PROGRESS_H
+#define CHRONOS_EXECUTE_PROGRESS_H
 
-#include "run/message.h"
+#include "execute/message.h"
 #include "state/rows/record.h"
 
 /* The size of the progress with which the error begins, with its blank; 0: it has none. */

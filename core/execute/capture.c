@@ -1,4 +1,4 @@
-#include "run/capture.h"
+#include "execute/capture.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -8,14 +8,14 @@
 
 #include <openssl/evp.h>
 
-#include "run/output_marks.h"
+#include "execute/output_marks.h"
 
 enum { DIGEST_SIZE = sizeof((struct run_report *)0)->output_digest };
 
 /* Captures with many marks share this number; beyond it, each keeps few. */
 enum { MARKS_TOTAL_MAX = 1 << 20, MARKS_FEW = 64 };
 
-enum { GAP_LINE_MAX = 48 }; /* of GAP_LINE with the longest number */
+enum { GAP_LINE_MAX = CAPTURE_GAP_LINE_MAX }; /* of GAP_LINE with the longest number */
 #define GAP_LINE "\n... %" PRIu64 " bytes left out ...\n"
 
 struct capture {

@@ -1,4 +1,4 @@
-#include "run/json_references.h"
+#include "execute/json_references.h"
 
 #include <string.h>
 

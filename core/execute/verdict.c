@@ -1,0 +1,119 @@
+#include "execute/verdict.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/logging.h"
+#include "execute/dispatcher.h"
+#include "execute/progress.h"
+
+enum { NS_PER_MS = 1000000 };
+
+void verdict_set_error(struct attempt *attempt, const char *text)
+{
+    size_t size = utf8_cut(text, strlen(text), sizeof attempt->message - 1);
+    memmove(attempt->message, text, size);
+    attempt->message[size] = '\0';
+}
+
+static enum run_status outcome_of(int32_t outcome)
+{
+    switch (outcome) {
+    case CHRONOS_OUTCOME_SUCCESS:
+        return RUN_SUCCESS;
+    case CHRONOS_OUTCOME_CANCELLED:
+        return RUN_CANCELLED;
+    case CHRONOS_OUTCOME_TIMEOUT:
+        return RUN_TIMEOUT;
+    case CHRONOS_OUTCOME_LOST:
+        return RUN_LOST;
+    default:
+        return RUN_FAILED;
+    }
+}
+
+/* The end of a plugin's process has a message, and a line in the log. */
+static void say_lost(struct attempt *attempt)
+{
+    const struct plugin_component *component = dispatcher_component(attempt->dispatcher);
+    if (attempt->message[0] != '\0')
+        return;
+    verdict_set_error(attempt, "the executor does not know how the run ended");
+    LOG_WARN("an executor has lost a run", LOG_STRING("job", attempt->job_name), LOG_STRING("executor", component->id),
+             LOG_STRING("plugin", component->plugin_name), LOG_STRING("function", "complete"));
+}
+
+/* Combines the executor's result with what it was asked to do. A success stays one, even if a cancel was in flight. */
+static void judge(struct attempt *attempt)
+{
+    struct run_report *report = &attempt->report;
+    report->outcome = outcome_of(attempt->result.outcome);
+    if (report->outcome == RUN_SUCCESS)
+        return;
+    if (attempt->cancel == REASON_TIMEOUT) {
+        char text[DURATION_TEXT_SIZE], error[ERROR_TEXT_SIZE + DURATION_TEXT_SIZE + 48];
+        duration_format(attempt->timeout_ms, text);
+        (void)snprintf(error, sizeof error, "%.*stimed out after %s (timeout of the job)",
+                       (int)run_progress_size(attempt->message), attempt->message, text);
+        report->outcome = RUN_TIMEOUT;
+        report->reason = REASON_TIMEOUT;
+        verdict_set_error(attempt, error);
+    } else if (attempt->cancel != REASON_NONE) {
+        report->outcome = RUN_CANCELLED;
+        report->reason = attempt->cancel;
+    } else if (report->outcome == RUN_CANCELLED) {
+        report->outcome = RUN_FAILED;
+        verdict_set_error(attempt, "the executor ended the run as cancelled, but the node had not cancelled it");
+    } else if (report->outcome == RUN_TIMEOUT) {
+        report->reason = REASON_TIMEOUT;
+    } else if (report->outcome == RUN_LOST) {
+        report->reason = REASON_EXECUTOR_FAILED;
+        say_lost(attempt);
+    }
+}
+
+static int64_t duration_ms(uint64_t from_ns, uint64_t to_ns)
+{
+    return to_ns > from_ns ? (int64_t)((to_ns - from_ns) / NS_PER_MS) : 0;
+}
+
+void verdict_of_result(struct attempt *attempt, const struct attempt_times *times)
+{
+    const struct chronos_result *result = &attempt->result;
+    attempt->report.started_ms = times->called ? times->started_ms : 0;
+    attempt->report.duration_ms = times->called ? duration_ms(times->started_ns, times->ended_ns) : 0;
+    attempt->report.retry = (uint8_t)result->retry;
+    attempt->report.retry_after_ms = result->retry_after_ms;
+    attempt->report.exit_code = result->exit_code;
+    attempt->report.term_signal = result->term_signal;
+    attempt->report.status_code = result->status_code;
+    judge(attempt);
+}
+
+void verdict_without_result(struct attempt *attempt, const struct attempt_times *times, uint64_t now_ns,
+                            enum run_status outcome, enum reason reason, const char *error)
+{
+    attempt->report.outcome = outcome;
+    attempt->report.reason = reason;
+    attempt->report.started_ms = times->called ? times->started_ms : 0;
+    attempt->report.duration_ms = times->called ? duration_ms(times->started_ns, now_ns) : 0;
+    verdict_set_error(attempt, error);
+}
+
+enum chronos_cancel_reason verdict_cancel_reason(enum reason reason)
+{
+    switch (reason) {
+    case REASON_TIMEOUT:
+        return CHRONOS_CANCEL_TIMEOUT;
+    case REASON_REPLACED:
+        return CHRONOS_CANCEL_REPLACED;
+    case REASON_JOB_DELETED:
+        return CHRONOS_CANCEL_DELETED;
+    case REASON_SHUTDOWN:
+        return CHRONOS_CANCEL_SHUTDOWN;
+    case REASON_NODE_LOSS:
+        return CHRONOS_CANCEL_LEASE;
+    default:
+        return CHRONOS_CANCEL_USER;
+    }
+}
