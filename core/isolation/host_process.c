@@ -26,13 +26,17 @@ extern char **environ;
 /* chronos-plugin-host lies in ../lib/chronos of this program. */
 static enum status find_program(char out[PATH_MAX], struct error *err)
 {
-    static const char below[] = "/../lib/chronos/chronos-plugin-host";
+    static const char below[] = "/../lib/chronos/chronos-plugin-host", library[] = "/lib/chronos";
     ssize_t size = readlink("/proc/self/exe", out, PATH_MAX - sizeof below);
     if (size <= 0)
         return error_set_errno(err, STATUS_IO, errno, "find the directory of this program");
     out[size] = '\0';
     char *slash = strrchr(out, '/');
-    memcpy(slash != NULL ? slash : out, below, sizeof below);
+    const size_t tail = strlen(library);
+    if (slash != NULL && (size_t)(slash - out) >= tail && memcmp(slash - tail, library, tail) == 0)
+        memcpy(slash - tail, below + strlen("/.."), sizeof below - strlen("/..")); /* the agent is beside it */
+    else
+        memcpy(slash != NULL ? slash : out, below, sizeof below);
     return STATUS_OK;
 }
 

@@ -1,5 +1,6 @@
 /* The supervisor: one process for each attempt on a host. It runs the attempt through its executor, enforces timeout
- * and lease, and writes the result to disk. It outlives the keeper, and is not its child.
+ * and lease, and writes the result to disk. It outlives the keeper, and is not its child;
+ * only a keeper with process id 1 must reap it. SIGTERM cancels its attempt with REASON_SHUTDOWN.
  *
  * A slot is the place of one attempt: three files in a folder that only the keeper's user may enter.
  *   N.result   start and result; preallocated, so that it can be written on a full disk
@@ -48,13 +49,14 @@ struct supervisor_host {
     uint32_t executor_count;
     /* Root: commands run as `default_user` (always allowed) or as one of `users`. Other executors run as
      * `default_user`.
-     * ${file:} reads as the same user. Any other keeper runs everything as itself, and ignores both. */
+     * ${file:} reads as the same user. Any other keeper runs everything as itself; a job that names another user fails.
+     */
     const char *default_user;
     const char *const *users;
     uint32_t user_count;
     bool uses_pam; /* commands get a session of the PAM service "chronos". Only for root; skipped without libpam. */
-    /* A folder in a cgroup v2 file system, outside the service's cgroup, such as "/sys/fs/cgroup/chronos-runs". It is
-     * made if needed, and supervisors move below it. NULL, or not usable: they stay in the keeper's cgroup. */
+    /* An existing cgroup (v2) outside that of the service, below which supervisors start: an absolute folder, or a path
+     * relative to the keeper's cgroup, as in CHRONOS_RUNS_CGROUP. NULL, or not usable: they stay in the keeper's. */
     const char *cgroup;
     uint32_t umask; /* of jobs: the one that the agent was started with */
 };

@@ -1,0 +1,109 @@
+#include "agent/supervisor/session.h"
+
+#include <dlfcn.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SERVICE "chronos"
+
+/* The interface of Linux-PAM, so that neither building nor starting the agent needs the library. */
+enum {
+    PAM_SUCCESS = 0,
+    PAM_ESTABLISH_CRED = 2,
+    PAM_TTY = 3,
+    PAM_DELETE_CRED = 4,
+    PAM_CONV_ERR = 19,
+    PAM_SILENT = 0x8000
+};
+struct pam_handle;
+struct pam_message;
+struct pam_response;
+struct pam_conv {
+    int (*conv)(int count, const struct pam_message **messages, struct pam_response **ret, void *arg);
+    void *appdata_ptr;
+};
+typedef struct pam_handle pam_handle_t;
+
+static struct {
+    int (*start)(const char *service, const char *user, const struct pam_conv *conv, pam_handle_t **ret);
+    int (*set_item)(pam_handle_t *handle, int item, const void *value);
+    int (*acct_mgmt)(pam_handle_t *handle, int flags);
+    int (*setcred)(pam_handle_t *handle, int flags);
+    int (*open_session)(pam_handle_t *handle, int flags);
+    int (*close_session)(pam_handle_t *handle, int flags);
+    int (*end)(pam_handle_t *handle, int status);
+    char **(*getenvlist)(pam_handle_t *handle);
+    const char *(*strerror)(pam_handle_t *handle, int status);
+} pam;
+static pam_handle_t *session; /* NULL: none is open */
+
+static bool find(void *library, const char *name, void *ret_function)
+{
+    void *address = dlsym(library, name);
+    memcpy(ret_function, &address, sizeof address);
+    return address != NULL;
+}
+
+static bool find_all(void *library)
+{
+    return find(library, "pam_start", &pam.start) && find(library, "pam_set_item", &pam.set_item) &&
+           find(library, "pam_acct_mgmt", &pam.acct_mgmt) && find(library, "pam_setcred", &pam.setcred) &&
+           find(library, "pam_open_session", &pam.open_session) &&
+           find(library, "pam_close_session", &pam.close_session) && find(library, "pam_end", &pam.end) &&
+           find(library, "pam_getenvlist", &pam.getenvlist) && find(library, "pam_strerror", &pam.strerror);
+}
+
+static int refuse_conversation(int count, const struct pam_message **messages, struct pam_response **ret, void *arg)
+{
+    (void)count, (void)messages, (void)ret, (void)arg;
+    return PAM_CONV_ERR;
+}
+
+static void take_environment(void)
+{
+    char **list = pam.getenvlist(session);
+    for (char **entry = list; entry != NULL && *entry != NULL; entry++)
+        (void)putenv(*entry); /* keeps the text; without memory the variable is missing */
+    free(list);
+}
+
+enum status session_open(const char *user, struct error *err)
+{
+    static const struct pam_conv conversation = {.conv = refuse_conversation};
+    pam_handle_t *handle = NULL;
+    void *library = dlopen("libpam.so.0", RTLD_LAZY | RTLD_GLOBAL);
+    if (library == NULL)
+        return STATUS_OK;
+    if (!find_all(library))
+        return error_set(err, STATUS_IO, "libpam.so.0 of this host is not Linux-PAM");
+    int code = pam.start(SERVICE, user, &conversation, &handle);
+    if (code == PAM_SUCCESS)
+        code = pam.set_item(handle, PAM_TTY, "cron"); /* rules of pam_access and pam_systemd know this name */
+    if (code == PAM_SUCCESS)
+        code = pam.acct_mgmt(handle, PAM_SILENT);
+    if (code == PAM_SUCCESS)
+        code = pam.setcred(handle, PAM_ESTABLISH_CRED | PAM_SILENT);
+    if (code == PAM_SUCCESS)
+        code = pam.open_session(handle, PAM_SILENT);
+    if (code != PAM_SUCCESS) {
+        (void)error_set(err, STATUS_FORBIDDEN,
+                        "PAM refuses the user \"%s\": %s; check the account and /etc/pam.d/" SERVICE " on the host",
+                        user, pam.strerror(handle, code));
+        if (handle != NULL)
+            (void)pam.end(handle, code);
+        return STATUS_FORBIDDEN;
+    }
+    session = handle;
+    take_environment();
+    return STATUS_OK;
+}
+
+void session_close(void)
+{
+    if (session == NULL)
+        return;
+    (void)pam.setcred(session, PAM_DELETE_CRED | PAM_SILENT); /* the run is over, whatever these return */
+    (void)pam.end(session, pam.close_session(session, PAM_SILENT));
+    session = NULL;
+}

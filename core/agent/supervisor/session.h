@@ -1,0 +1,13 @@
+/* The PAM session of a command, as cron opens it. It changes this process (limits, login user, keyring), and the
+ * command inherits that. Call session_open before threads start. */
+#ifndef CHRONOS_AGENT_SUPERVISOR_SESSION_H
+#define CHRONOS_AGENT_SUPERVISOR_SESSION_H
+
+#include "base/error.h"
+
+/* Checks the account, opens the session, and adds its variables to the environment of this process. Does nothing on a
+ * machine without libpam. FORBIDDEN, with the reason of PAM. */
+must_use enum status session_open(const char *user, struct error *err);
+void session_close(void); /* no effect without a session */
+
+#endif

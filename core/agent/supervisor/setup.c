@@ -1,0 +1,177 @@
+#include "agent/supervisor/setup.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "agent/supervisor/account.h"
+#include "agent/supervisor/session.h"
+#include "base/limits.h"
+#include "base/process_start.h"
+#include "base/secret_reference.h"
+#include "execute/params.h"
+#include "isolation/isolated.h"
+
+static enum status no_memory(struct error *err)
+{
+    return error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+static enum status read_config(const struct run_assignment *assignment, cJSON **ret, struct error *err)
+{
+    cJSON *config = NULL, *patch = NULL;
+    enum status status = json_parse(assignment->config.data, assignment->config.size, &config, err);
+    if (status == STATUS_OK && assignment->overrides.size > 0)
+        status = json_parse(assignment->overrides.data, assignment->overrides.size, &patch, err);
+    if (status == STATUS_OK && (!cJSON_IsObject(config) || (patch != NULL && !cJSON_IsObject(patch))))
+        status = error_set(err, STATUS_INVALID, "config and overrides of a run must be JSON objects");
+    if (status == STATUS_OK && (*ret = patch != NULL ? config_merge(config, patch) : config) == NULL)
+        status = no_memory(err);
+    if (status != STATUS_OK || patch != NULL)
+        cJSON_Delete(config);
+    cJSON_Delete(patch);
+    return status;
+}
+
+/* --- the plugin --- */
+
+static enum status load_isolated(struct plugin_registry *registry, const char *directory,
+                                 const struct supervisor_executor *executor, struct error *err)
+{
+    struct isolated_file *file = NULL;
+    enum status status = isolated_file_read(directory, executor->file, executor->sha256, &file, err);
+    for (size_t i = 0; status == STATUS_OK && i < isolated_file_count(file); i++)
+        status = plugin_registry_add(registry, isolated_file_component(file, i), err);
+    return status;
+}
+
+static enum status load(const struct supervisor_host *host, const struct supervisor_executor *executor,
+                        struct setup *setup, struct error *err)
+{
+    char bundled[EXECUTOR_TEXT_SIZE + 16];
+    struct plugin_registry *registry = NULL;
+    (void)snprintf(bundled, sizeof bundled, "executor_%.63s.so", executor->name);
+    enum status status = plugin_registry_new(&registry, err);
+    if (status == STATUS_OK)
+        status = executor->file != NULL ? load_isolated(registry, host->plugin_directory, executor, err)
+                                        : plugin_load(registry, host->plugin_directory, bundled, NULL, err);
+    if (status == STATUS_OK &&
+        (setup->component = plugin_find(registry, CHRONOS_KIND_EXECUTOR, executor->name)) == NULL)
+        status = error_set(err, STATUS_INVALID, "the plugin has no executor \"%s\"", executor->name);
+    return status;
+}
+
+/* --- commands --- */
+
+/* NULL: no memory, or the member is not an object. */
+static cJSON *object_in(cJSON *parent, const char *name)
+{
+    cJSON *member = cJSON_GetObjectItemCaseSensitive(parent, name);
+    return member == NULL ? cJSON_AddObjectToObject(parent, name) : cJSON_IsObject(member) ? member : NULL;
+}
+
+/* The executor gets to know this one user. A job that names a user does not get the default group. */
+static bool give_user(struct setup *setup, const struct account *account, bool is_named)
+{
+    const char *name = account->name;
+    cJSON *defaults = object_in(setup->options, "defaults");
+    cJSON_DeleteItemFromObjectCaseSensitive(setup->config, "user");
+    cJSON_DeleteItemFromObjectCaseSensitive(setup->options, "allowed_users");
+    cJSON_DeleteItemFromObjectCaseSensitive(defaults, "user");
+    if (is_named || !account->is_default)
+        cJSON_DeleteItemFromObjectCaseSensitive(defaults, "group");
+    return name[0] == '\0' ||
+           (cJSON_AddItemToObject(setup->options, "allowed_users", cJSON_CreateStringArray(&name, 1)) &&
+            cJSON_AddStringToObject(defaults, "user", name) != NULL);
+}
+
+static bool is_for_job(const cJSON *variables, const char *name)
+{
+    return name[0] != '\0' && strncmp(name, "CHRONOS_", strlen("CHRONOS_")) != 0 && strcmp(name, "TRACEPARENT") != 0 &&
+           cJSON_GetObjectItemCaseSensitive(variables, name) == NULL;
+}
+
+/* Gives the command the variables of its session, such as those of /etc/environment. The job's own ones count more. */
+static void give_environment(cJSON *config)
+{
+    for (char **entry = environ; entry != NULL && *entry != NULL; entry++) {
+        const size_t size = strcspn(*entry, "=");
+        cJSON *variables = object_in(config, "env");
+        struct buffer text;
+        buffer_init(&text, PLUGIN_PARAMS_BYTES_MAX);
+        buffer_append(&text, *entry, size);
+        buffer_append_char(&text, '\0');
+        secret_text_escape(&text, *entry + size + ((*entry)[size] == '='));
+        if (text.failed == STATUS_OK && is_for_job(variables, text.data))
+            (void)cJSON_AddStringToObject(variables, text.data, text.data + size + 1); /* best effort */
+        buffer_deinit(&text);
+    }
+}
+
+/* The supervisor stays root, so that the command cannot end it; the executor changes the user of the command. */
+static enum status prepare_command(const struct supervisor_host *host, const struct run_assignment *assignment,
+                                   struct setup *setup, struct error *err)
+{
+    const cJSON *named = cJSON_GetObjectItemCaseSensitive(setup->config, "user");
+    const char *wanted = named != NULL ? cJSON_GetStringValue(named) : assignment->team_user;
+    struct account account;
+    if (wanted == NULL || secret_text_has_reference(wanted))
+        return error_set(err, STATUS_INVALID, "user: a job on a host needs the name itself, without a reference");
+    if (account_choose(host, wanted[0] != '\0' ? wanted : NULL, &account, err) != STATUS_OK)
+        return err->code;
+    if (!give_user(setup, &account, wanted[0] != '\0'))
+        return no_memory(err);
+    account_guard_references(&account);
+    if (!host->uses_pam || geteuid() != 0)
+        return STATUS_OK;
+    if (session_open(account.name, err) != STATUS_OK)
+        return err->code;
+    give_environment(setup->config);
+    process_start_record(); /* the session may have changed umask and limits */
+    return STATUS_OK;
+}
+
+/* --- other executors --- */
+
+/* A third-party plugin runs code when it is read, so that happens as the user. */
+static enum status prepare_other(const struct supervisor_host *host, const struct supervisor_executor *executor,
+                                 struct setup *setup, struct error *err)
+{
+    struct account account;
+    if (account_choose(host, NULL, &account, err) != STATUS_OK ||
+        (executor->file == NULL && load(host, executor, setup, err) != STATUS_OK) ||
+        account_become(&account, err) != STATUS_OK)
+        return err->code;
+    account_guard_references(&account);
+    return executor->file != NULL ? load(host, executor, setup, err) : STATUS_OK;
+}
+
+static const struct supervisor_executor *find_executor(const struct supervisor_host *host, const char *name)
+{
+    for (uint32_t i = 0; i < host->executor_count; i++)
+        if (strcmp(host->executors[i].name, name) == 0)
+            return &host->executors[i];
+    return NULL;
+}
+
+enum status setup_make(const struct supervisor_host *host, const struct run_assignment *assignment, struct setup *ret,
+                       struct error *err)
+{
+    const struct supervisor_executor *executor = find_executor(host, assignment->executor);
+    if (executor == NULL)
+        return error_set(err, STATUS_FORBIDDEN,
+                         "this host does not allow the executor \"%s\"; add it to executors in %.200s on the host, and "
+                         "restart the agent",
+                         assignment->executor, host->config_path);
+    if (geteuid() == 0)
+        (void)clearenv(); /* ${env:NAME} must not read what only root may */
+    ret->options = cJSON_IsObject(executor->options) ? cJSON_Duplicate(executor->options, true) : cJSON_CreateObject();
+    if (ret->options == NULL)
+        return no_memory(err);
+    if (read_config(assignment, &ret->config, err) != STATUS_OK)
+        return err->code;
+    if (strcmp(executor->name, "shell") != 0 || executor->file != NULL)
+        return prepare_other(host, executor, ret, err);
+    enum status status = prepare_command(host, assignment, ret, err);
+    return status == STATUS_OK ? load(host, executor, ret, err) : status;
+}

@@ -1,0 +1,298 @@
+#include "agent/supervisor/slot.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/codec.h"
+
+enum { NAME_SIZE = 32, RESULT_AT = 512, RECORD_HEADER_SIZE = 8, ORDER_SIZE = 16 };
+static_assert(2 * RESULT_AT + RUN_ERROR_MAX + SUPERVISOR_REPORT_OUTPUT_MAX <= SUPERVISOR_RESULT_SIZE, "a result fits");
+
+static void name_file(struct supervisor_slot slot, const char *kind, char out[NAME_SIZE])
+{
+    (void)snprintf(out, NAME_SIZE, "%u.%s", (unsigned)slot.number, kind);
+}
+
+static int open_file(struct supervisor_slot slot, const char *kind, int flags)
+{
+    char name[NAME_SIZE];
+    name_file(slot, kind, name);
+    return openat(slot.folder, name, flags | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+}
+
+static void close_file(int fd)
+{
+    if (fd >= 0)
+        (void)close(fd);
+}
+
+static enum status fail(struct supervisor_slot slot, int cause, struct error *err)
+{
+    return error_set_errno(err, cause == ENOSPC || cause == EDQUOT ? STATUS_NO_SPACE : STATUS_IO, cause,
+                           "cannot use the files of slot %u", (unsigned)slot.number);
+}
+
+/* --- making and clearing --- */
+
+/* Writes real blocks: filling those of fallocate() can need space for metadata. Returns an errno. */
+static int preallocate(int fd)
+{
+    static const char zeros[SUPERVISOR_RESULT_SIZE];
+    struct stat facts;
+    int flags = 0;
+    if (fstat(fd, &facts) != 0)
+        return errno;
+    if (facts.st_size >= SUPERVISOR_RESULT_SIZE)
+        return 0;
+    if (ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0) {
+        flags |= FS_NOCOW_FL;
+        (void)ioctl(fd, FS_IOC_SETFLAGS, &flags); /* only btrfs has and needs it */
+    }
+    ssize_t written = pwrite(fd, zeros, sizeof zeros, 0);
+    return written < 0 ? errno : written < (ssize_t)sizeof zeros ? ENOSPC : 0;
+}
+
+enum status supervisor_slot_prepare(struct supervisor_slot slot, struct error *err)
+{
+    char name[NAME_SIZE];
+    name_file(slot, "control", name);
+    if (mkfifoat(slot.folder, name, 0600) != 0 && errno != EEXIST)
+        return fail(slot, errno, err);
+    int fd = open_file(slot, "output", O_WRONLY | O_CREAT);
+    if (fd < 0)
+        return fail(slot, errno, err);
+    close_file(fd);
+    fd = open_file(slot, "result", O_WRONLY | O_CREAT);
+    const int cause = fd < 0 ? errno : preallocate(fd);
+    close_file(fd);
+    return cause == 0 ? STATUS_OK : fail(slot, cause, err);
+}
+
+void supervisor_slot_clear(struct supervisor_slot slot)
+{
+    close_file(open_file(slot, "output", O_WRONLY | O_TRUNC));
+}
+
+/* --- the control FIFO --- */
+
+int supervisor_watch(struct supervisor_slot slot)
+{
+    return open_file(slot, "control", O_WRONLY);
+}
+
+/* Also true if this process cannot tell: an attempt that counts as ended may be repeated. */
+static bool is_alive(struct supervisor_slot slot)
+{
+    const int fd = supervisor_watch(slot);
+    const bool has_ended = fd < 0 && (errno == ENXIO || errno == ENOENT);
+    close_file(fd);
+    return !has_ended;
+}
+
+static void send_order(int watch, enum slot_order kind, uint64_t value)
+{
+    uint8_t order[ORDER_SIZE];
+    store_le64(order, kind);
+    store_le64(order + 8, value);
+    const ssize_t written = write(watch, order, sizeof order);
+    (void)written; /* the supervisor has ended, or is stopped with thousands of orders unread */
+}
+
+void supervisor_extend(int watch, int64_t until_ms)
+{
+    send_order(watch, SLOT_EXTEND, (uint64_t)until_ms);
+}
+
+void supervisor_cancel(int watch, enum reason reason)
+{
+    send_order(watch, SLOT_CANCEL, reason);
+}
+
+bool slot_read_order(const struct slot_files *files, uint64_t *ret_kind, uint64_t *ret_value)
+{
+    uint8_t order[ORDER_SIZE];
+    if (read(files->control, order, sizeof order) != (ssize_t)sizeof order)
+        return false;
+    *ret_kind = load_le64(order);
+    *ret_value = load_le64(order + 8);
+    return true;
+}
+
+/* --- the supervisor's side --- */
+
+void slot_close(const struct slot_files *files)
+{
+    close_file(files->result);
+    close_file(files->output);
+    close_file(files->control);
+}
+
+static void forget_earlier_attempt(const struct slot_files *files)
+{
+    static const char zeros[RESULT_AT + RECORD_HEADER_SIZE];
+    uint64_t kind, value;
+    while (slot_read_order(files, &kind, &value))
+        continue;
+    const ssize_t written = pwrite(files->result, zeros, sizeof zeros, 0);
+    (void)written; /* a record also names its attempt */
+}
+
+enum status slot_open(struct supervisor_slot slot, struct slot_files *ret, struct error *err)
+{
+    struct slot_files files = {-1, -1, -1};
+    if (is_alive(slot))
+        return error_set(err, STATUS_BUSY, "slot %u has a supervisor", (unsigned)slot.number);
+    /* With O_RDWR, the FIFO has no end while no keeper runs. */
+    if ((files.result = open_file(slot, "result", O_WRONLY)) < 0 ||
+        (files.output = open_file(slot, "output", O_WRONLY | O_TRUNC)) < 0 ||
+        (files.control = open_file(slot, "control", O_RDWR)) < 0) {
+        const int cause = errno;
+        slot_close(&files);
+        return fail(slot, cause, err);
+    }
+    forget_earlier_attempt(&files);
+    *ret = files;
+    return STATUS_OK;
+}
+
+static void encode_report(const struct run_report *report, bool needs_store, struct buffer *out)
+{
+    buffer_append(out, report->execution.bytes, sizeof report->execution.bytes);
+    put_u32(out, report->attempt);
+    put_i64(out, report->started_ms);
+    put_i64(out, report->duration_ms);
+    put_u8(out, (uint8_t)report->outcome);
+    put_u8(out, (uint8_t)report->reason);
+    put_u8(out, report->retry);
+    put_i64(out, report->retry_after_ms);
+    put_u32(out, (uint32_t)report->exit_code);
+    put_u32(out, (uint32_t)report->term_signal);
+    put_u32(out, (uint32_t)report->status_code);
+    put_u64(out, report->output_bytes);
+    put_u8(out, report->output_truncated);
+    put_u8(out, needs_store);
+    buffer_append(out, report->output_digest, sizeof report->output_digest);
+    put_blob(out, report->error.data, report->error.size);
+    put_blob(out, report->output_head.data, report->output_head.size);
+    put_blob(out, report->output_tail.data, report->output_tail.size);
+}
+
+bool slot_write_report(const struct slot_files *files, const struct run_report *report, bool needs_store)
+{
+    const bool is_result = report->kind == REPORT_FINISHED;
+    struct buffer record;
+    buffer_init(&record, is_result ? SUPERVISOR_RESULT_SIZE - RESULT_AT : RESULT_AT);
+    put_u64(&record, 0);
+    encode_report(report, needs_store, &record);
+    bool is_written = record.failed == STATUS_OK;
+    if (is_written) {
+        const size_t size = record.size - RECORD_HEADER_SIZE;
+        store_le32(record.data, (uint32_t)size);
+        store_le32(record.data + 4, crc32c(0, record.data + RECORD_HEADER_SIZE, size));
+        is_written = pwrite(files->result, record.data, record.size, is_result ? RESULT_AT : 0) == (ssize_t)record.size;
+    }
+    buffer_deinit(&record);
+    return is_written && (!is_result || fdatasync(files->result) == 0);
+}
+
+/* --- the keeper's side --- */
+
+static bool decode_report(struct reader *r, struct run_report *report, bool *ret_needs_store)
+{
+    take_raw(r, report->execution.bytes, sizeof report->execution.bytes);
+    report->attempt = take_u32(r);
+    report->started_ms = take_i64(r);
+    report->duration_ms = take_i64(r);
+    const uint8_t outcome = take_u8(r);
+    const uint8_t reason = take_u8(r);
+    report->outcome = outcome < RUN_STATUS_COUNT ? (enum run_status)outcome : RUN_FAILED;
+    report->reason = reason < REASON_COUNT ? (enum reason)reason : REASON_NONE;
+    report->retry = take_u8(r);
+    report->retry_after_ms = take_i64(r);
+    report->exit_code = (int32_t)take_u32(r);
+    report->term_signal = (int32_t)take_u32(r);
+    report->status_code = (int32_t)take_u32(r);
+    report->output_bytes = take_u64(r);
+    report->output_truncated = take_u8(r) != 0;
+    *ret_needs_store = take_u8(r) != 0;
+    take_raw(r, report->output_digest, sizeof report->output_digest);
+    report->error = take_blob(r);
+    report->output_head = take_blob(r);
+    report->output_tail = take_blob(r);
+    return !r->failed;
+}
+
+/* Replaces state->report, if the slot has a whole record of this kind for its attempt. */
+static bool take_report(struct supervisor_state *state, enum report_kind kind)
+{
+    const size_t at = kind == REPORT_FINISHED ? RESULT_AT : 0;
+    struct reader header = reader_of(state->memory + at, sizeof state->memory - at);
+    const uint32_t size = take_u32(&header);
+    const uint32_t checksum = take_u32(&header);
+    if (size > (size_t)(header.end - header.at) || crc32c(0, header.at, size) != checksum)
+        return false;
+    struct reader r = reader_of(header.at, size);
+    struct run_report report = {.kind = kind};
+    bool needs_store;
+    if (!decode_report(&r, &report, &needs_store) || report.attempt != state->report.attempt ||
+        memcmp(&report.execution, &state->report.execution, sizeof report.execution) != 0)
+        return false;
+    state->report = report;
+    state->needs_store = needs_store;
+    return true;
+}
+
+static void read_files(struct supervisor_slot slot, struct supervisor_state *state)
+{
+    char name[NAME_SIZE];
+    struct stat facts;
+    const int fd = open_file(slot, "result", O_RDONLY);
+    if (fd < 0 || pread(fd, state->memory, sizeof state->memory, 0) < 0)
+        memset(state->memory, 0, sizeof state->memory);
+    close_file(fd);
+    name_file(slot, "output", name);
+    state->output_size = fstatat(slot.folder, name, &facts, 0) == 0 ? (uint64_t)facts.st_size : 0;
+}
+
+void supervisor_look(struct supervisor_slot slot, const struct id *execution, uint32_t attempt,
+                     struct supervisor_state *ret)
+{
+    static const char vanished[] = "the supervisor of the run was killed, or the host has restarted";
+    const bool lives = is_alive(slot); /* first: it may write its result and end at any time */
+    *ret = (struct supervisor_state){
+        .report = {.execution = *execution, .attempt = attempt, .outcome = RUN_FAILED, .exit_code = -1}};
+    read_files(slot, ret);
+    const bool has_started = take_report(ret, REPORT_STARTED);
+    if (lives) {
+        ret->stage = has_started ? SUPERVISOR_RUNNING : SUPERVISOR_STARTING;
+    } else if (take_report(ret, REPORT_FINISHED)) {
+        ret->stage = SUPERVISOR_FINISHED;
+    } else {
+        ret->stage = SUPERVISOR_VANISHED;
+        ret->report.kind = REPORT_FINISHED;
+        ret->report.outcome = RUN_LOST;
+        ret->report.reason = REASON_EXECUTOR_FAILED;
+        ret->report.error = (struct bytes){vanished, sizeof vanished - 1};
+        ret->needs_store = ret->output_size > 0;
+    }
+}
+
+enum status supervisor_read_output(struct supervisor_slot slot, uint64_t offset, size_t max, struct buffer *out,
+                                   struct error *err)
+{
+    void *space = buffer_reserve(out, max);
+    if (space == NULL)
+        return error_set(err, out->failed, "cannot buffer the output of a run");
+    const int fd = open_file(slot, "output", O_RDONLY);
+    const ssize_t size = fd >= 0 ? pread(fd, space, max, (off_t)offset) : -1;
+    const int cause = errno;
+    close_file(fd);
+    buffer_commit(out, size > 0 ? (size_t)size : 0);
+    return size >= 0 ? STATUS_OK : fail(slot, cause, err);
+}

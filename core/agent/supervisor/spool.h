@@ -1,0 +1,17 @@
+/* Copies the text of a capture to the output file of a slot. What a full disk refuses is written later. */
+#ifndef CHRONOS_AGENT_SUPERVISOR_SPOOL_H
+#define CHRONOS_AGENT_SUPERVISOR_SPOOL_H
+
+#include "execute/capture.h"
+
+struct spool {
+    int fd;
+    uint64_t offset;       /* in the text */
+    struct buffer pending; /* records that are not written yet */
+};
+
+void spool_init(struct spool *spool, int fd);
+/* True if the file has all the text that the capture has now. */
+bool spool_write(struct spool *spool, struct capture *capture);
+
+#endif

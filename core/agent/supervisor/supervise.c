@@ -1,0 +1,364 @@
+#include "agent/supervisor/supervise.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <sys/signalfd.h>
+#include <sys/timerfd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "agent/supervisor/session.h"
+#include "agent/supervisor/setup.h"
+#include "agent/supervisor/spool.h"
+#include "base/limits.h"
+#include "base/logging.h"
+#include "execute/dispatcher.h"
+#include "execute/job.h"
+#include "execute/verdict.h"
+
+enum {
+    SETUP_MAX_S = 120,    /* for PAM, the user database and the plugin; then SIGALRM ends the supervisor */
+    RESULT_TRIES = 600,   /* one each second, while the disk refuses the result */
+    KILL_MARGIN_MS = 100, /* the processes are killed so long before the lease ends */
+    NS_PER_MS = 1000000,
+};
+
+/* Times are milliseconds of CLOCK_BOOTTIME, which also counts while the machine sleeps. */
+struct supervisor {
+    struct supervision given;
+    struct capture_budget budget;
+    struct attempts attempts;
+    struct attempt *attempt;
+    struct job job;
+    struct dispatcher *dispatcher; /* NULL: none yet */
+    struct spool spool;
+    int wakeup, signals, timer;
+    int64_t began_ms;
+    int64_t kill_ms; /* after a cancel: the end of its grace period */
+    bool is_start_written;
+};
+
+static uint64_t boot_ns(void *arg)
+{
+    struct timespec now;
+    (void)arg;
+    (void)clock_gettime(CLOCK_BOOTTIME, &now); /* cannot fail */
+    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+}
+
+static int64_t now_ms(void)
+{
+    return (int64_t)(boot_ns(NULL) / NS_PER_MS);
+}
+
+static int64_t earlier(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* --- the attempt --- */
+
+static void wake(void *arg)
+{
+    const struct supervisor *s = arg;
+    (void)eventfd_write(s->wakeup, 1); /* fails only if it is readable already */
+}
+
+static uint32_t replicated_bytes(const struct supervisor *s)
+{
+    return (uint32_t)earlier(s->given.assignment->replicated_output_bytes, SUPERVISOR_REPORT_OUTPUT_MAX);
+}
+
+static enum status add_attempt(struct supervisor *s, const struct clock *clock, struct error *err)
+{
+    const struct run_assignment *a = s->given.assignment;
+    struct open_run run = {.execution = a->execution,
+                           .job = a->job_id,
+                           .job_version = a->job_version,
+                           .trigger = a->trigger,
+                           .scheduled_ms = a->scheduled_ms,
+                           .attempt = a->attempt,
+                           .pinned = a->is_on_all,
+                           .extras = {.fencing_number = (int64_t)a->fencing_number}};
+    memcpy(run.job_name, a->job_name, sizeof run.job_name);
+    s->budget.limit_bytes = CAPTURED_TOTAL_MAX;
+    attempts_init(&s->attempts, clock, &s->budget, a->captured_output_bytes, replicated_bytes(s), wake, s);
+    if (attempts_add(&s->attempts, &run, &s->attempt, err) != STATUS_OK)
+        return err->code;
+    struct attempt *attempt = s->attempt;
+    s->job = (struct job){.timeout_ms = a->timeout_ms, .max_attempts = a->max_attempts};
+    attempt->job = &s->job;
+    attempt->timeout_ms = a->timeout_ms;
+    attempt->shares_id = a->is_on_all;
+    attempt->has_teams = a->team[0] != '\0';
+    attempt->places = 1;
+    memcpy(attempt->team, a->team, sizeof attempt->team);
+    attempt->report = (struct run_report){.execution = a->execution,
+                                          .attempt = a->attempt,
+                                          .kind = REPORT_FINISHED,
+                                          .outcome = RUN_FAILED,
+                                          .exit_code = -1};
+    buffer_init(&attempt->variables, RUN_ASSIGNMENT_MAX);
+    buffer_append(&attempt->variables, a->variables.data, a->variables.size);
+    return attempt->variables.failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+/* Ends the attempt without the executor's result, unless that has just arrived. */
+static void give_up(struct supervisor *s, enum run_status outcome, enum reason reason, const char *error)
+{
+    const bool is_open = attempts_write_off(&s->attempts, s->attempt);
+    const struct attempt_times times = attempts_times(&s->attempts, s->attempt);
+    if (is_open)
+        verdict_without_result(s->attempt, &times, boot_ns(NULL), outcome, reason, error);
+    else
+        verdict_of_result(s->attempt, &times);
+    attempt_move(s->attempt, ATTEMPT_FINISHED);
+}
+
+static bool has_ended(const struct supervisor *s)
+{
+    return s->attempt->phase == ATTEMPT_FINISHED;
+}
+
+static void give_up_cancelled(struct supervisor *s, const char *error)
+{
+    const enum reason reason = s->attempt->cancel;
+    give_up(s, reason == REASON_TIMEOUT ? RUN_TIMEOUT : RUN_CANCELLED, reason, error);
+}
+
+/* The first reason stays; a later cancel can only shorten the grace period. */
+static void cancel(struct supervisor *s, enum reason reason, int64_t grace_ms)
+{
+    struct attempt *attempt = s->attempt;
+    const int64_t kill_ms = now_ms() + grace_ms;
+    if (has_ended(s) || (attempt->cancel != REASON_NONE && kill_ms >= s->kill_ms))
+        return;
+    attempt->cancel = attempt->cancel != REASON_NONE ? attempt->cancel : reason;
+    s->kill_ms = kill_ms;
+    if (attempt->dispatcher == NULL || dispatcher_take_back(s->dispatcher, attempt))
+        give_up_cancelled(s, attempt->cancel == REASON_TIMEOUT ? "timed out before it started" : "");
+    else
+        dispatcher_cancel(s->dispatcher, attempt->token, verdict_cancel_reason(attempt->cancel), grace_ms);
+}
+
+/* --- events --- */
+
+static void take_orders(struct supervisor *s)
+{
+    const int64_t grace_ms = s->given.assignment->grace_ms;
+    struct signalfd_siginfo signal;
+    uint64_t kind, value;
+    while (slot_read_order(&s->given.files, &kind, &value)) {
+        if (kind == SLOT_EXTEND && s->given.lease_until_ms != 0 && (int64_t)value > s->given.lease_until_ms)
+            s->given.lease_until_ms = (int64_t)value;
+        else if (kind == SLOT_CANCEL)
+            cancel(s, value != REASON_NONE && value < REASON_COUNT ? (enum reason)value : REASON_USER, grace_ms);
+    }
+    while (read(s->signals, &signal, sizeof signal) > 0)
+        cancel(s, REASON_SHUTDOWN, grace_ms);
+}
+
+/* Both return when they have work again. */
+static int64_t check_lease(struct supervisor *s)
+{
+    if (s->given.lease_until_ms == 0 || s->given.assignment->outlives_lease)
+        return INT64_MAX;
+    const int64_t kill_ms = s->given.lease_until_ms - KILL_MARGIN_MS, left_ms = kill_ms - now_ms();
+    if (left_ms > s->given.assignment->lease_grace_ms)
+        return kill_ms - s->given.assignment->lease_grace_ms;
+    cancel(s, REASON_NODE_LOSS, left_ms > 0 ? left_ms : 0);
+    s->given.lease_until_ms = 0;
+    return INT64_MAX;
+}
+
+static int64_t check_timeout(struct supervisor *s, const struct attempt_times *times)
+{
+    const struct attempt *attempt = s->attempt;
+    /* Rounded up, so that it is never too early. */
+    const int64_t at_ms =
+        (times->called ? (int64_t)(times->started_ns / NS_PER_MS) : s->began_ms) + 1 + attempt->timeout_ms;
+    if (attempt->cancel == REASON_NONE && (attempt->timeout_ms == 0 || times->waits))
+        return INT64_MAX;
+    if (attempt->cancel == REASON_NONE && now_ms() < at_ms)
+        return at_ms;
+    if (attempt->cancel == REASON_NONE)
+        cancel(s, REASON_TIMEOUT, s->given.assignment->grace_ms);
+    if (!has_ended(s) && now_ms() >= s->kill_ms + WRITE_OFF_MS)
+        give_up_cancelled(s, VERDICT_NOT_ENDED);
+    return s->kill_ms + WRITE_OFF_MS;
+}
+
+static void write_start(struct supervisor *s, const struct attempt_times *times)
+{
+    if (s->is_start_written || !times->start_returned || times->waits)
+        return;
+    struct run_report report = s->attempt->report;
+    report.kind = REPORT_STARTED;
+    report.started_ms = times->started_ms;
+    s->is_start_written = slot_write_report(&s->given.files, &report, false);
+}
+
+static void check_executor(struct supervisor *s, const struct attempt_times *times)
+{
+    char message[ERROR_TEXT_SIZE];
+    struct dispatcher_end end;
+    const bool is_down = dispatcher_take_end(s->dispatcher, &end);
+    if (is_down)
+        free(end.suspects);
+    if (dispatcher_failed(s->dispatcher, message) || is_down || times->completed || times->is_given_back) {
+        (void)dispatcher_take_back(s->dispatcher, s->attempt); /* a new process of the plugin must not start it */
+        give_up(s, RUN_LOST, REASON_EXECUTOR_FAILED, message);
+    } else {
+        write_start(s, times);
+    }
+}
+
+static void write_live_output(struct supervisor *s)
+{
+    struct capture *capture = attempts_capture(&s->attempts, s->attempt);
+    if (capture != NULL)
+        (void)spool_write(&s->spool, capture); /* the next call tries again */
+    capture_unref(capture);
+}
+
+static void wait_until(const struct supervisor *s, int64_t at_ms)
+{
+    const struct itimerspec at = {.it_value = {(time_t)(at_ms / 1000), (long)(at_ms % 1000) * NS_PER_MS}};
+    struct pollfd polled[] = {{.fd = s->wakeup, .events = POLLIN},
+                              {.fd = s->signals, .events = POLLIN},
+                              {.fd = s->timer, .events = POLLIN},
+                              {.fd = s->given.files.control, .events = POLLIN}};
+    eventfd_t count;
+    (void)timerfd_settime(s->timer, TFD_TIMER_ABSTIME, &at, NULL); /* also clears it */
+    (void)poll(polled, sizeof polled / sizeof polled[0], -1);      /* the caller checks everything */
+    (void)eventfd_read(s->wakeup, &count);
+}
+
+static void watch(struct supervisor *s)
+{
+    int64_t output_ms = now_ms() + SUPERVISOR_OUTPUT_EVERY_MS;
+    while (!has_ended(s)) {
+        while (attempts_take_posted(&s->attempts) != NULL)
+            continue;
+        const struct attempt_times times = attempts_times(&s->attempts, s->attempt);
+        check_executor(s, &times);
+        take_orders(s);
+        const int64_t lease_ms = check_lease(s);
+        const int64_t next_ms = earlier(lease_ms, check_timeout(s, &times));
+        if (now_ms() >= output_ms) {
+            write_live_output(s);
+            output_ms = now_ms() + SUPERVISOR_OUTPUT_EVERY_MS;
+        }
+        if (!has_ended(s))
+            wait_until(s, earlier(next_ms, output_ms));
+    }
+}
+
+/* --- start and end --- */
+
+/* SIGTERM means that the machine shuts down. */
+static enum status open_events(struct supervisor *s, struct error *err)
+{
+    sigset_t set;
+    (void)signal(SIGPIPE, SIG_IGN);
+    (void)signal(SIGXFSZ, SIG_IGN);
+    (void)signal(SIGHUP, SIG_IGN);
+    (void)sigemptyset(&set);
+    (void)sigaddset(&set, SIGTERM);
+    (void)sigprocmask(SIG_BLOCK, &set, NULL);
+    if ((s->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK)) < 0 ||
+        (s->wakeup = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0 ||
+        (s->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC)) < 0)
+        return error_set_errno(err, STATUS_IO, errno, "cannot set up the supervisor");
+    return STATUS_OK;
+}
+
+static enum status prepare(struct supervisor *s, struct error *err)
+{
+    struct setup setup = {.component = NULL};
+    if (setup_make(s->given.host, s->given.assignment, &setup, err) != STATUS_OK || open_events(s, err) != STATUS_OK)
+        return err->code;
+    s->job.config = setup.config;
+    const struct dispatcher_config config = {.component = setup.component,
+                                             .options = setup.options,
+                                             .clock = s->attempts.clock,
+                                             .node_id = s->given.host->name,
+                                             .output_limit = s->given.assignment->captured_output_bytes,
+                                             .trace_sample_rate = s->given.assignment->trace_sample_rate,
+                                             .attempts = &s->attempts};
+    return dispatcher_new(&config, &s->dispatcher, err);
+}
+
+static void start(struct supervisor *s)
+{
+    struct error err;
+    (void)alarm(SETUP_MAX_S);
+    const enum status status = prepare(s, &err);
+    (void)alarm(0);
+    if (status != STATUS_OK) {
+        give_up(s, RUN_FAILED, REASON_NONE, err.message);
+        s->attempt->report.retry =
+            status == STATUS_FORBIDDEN || status == STATUS_INVALID ? CHRONOS_RETRY_NO : CHRONOS_RETRY_BY_OUTCOME;
+        return;
+    }
+    take_orders(s);
+    (void)check_lease(s);
+    if (has_ended(s))
+        return;
+    s->attempt->dispatcher = s->dispatcher;
+    (void)dispatcher_start(s->dispatcher, s->attempt); /* its queue is empty */
+}
+
+/* Returns whether a node should store the output. */
+static bool report_output(struct supervisor *s)
+{
+    struct run_report *report = &s->attempt->report;
+    struct capture *capture = attempts_close_capture(&s->attempts, s->attempt);
+    if (capture == NULL)
+        return false;
+    const bool needs_store = capture_exceeds(capture, replicated_bytes(s)) || !capture_is_text(capture) ||
+                             (report->outcome != RUN_SUCCESS && capture_total(capture) > 0);
+    const bool is_stored = needs_store && spool_write(&s->spool, capture) && fdatasync(s->spool.fd) == 0;
+    capture_report(capture, replicated_bytes(s), is_stored, report);
+    capture_unref(capture); /* the attempt has its own reference */
+    return is_stored;
+}
+
+static void write_result(struct supervisor *s)
+{
+    struct attempt *attempt = s->attempt;
+    struct run_report *report = &attempt->report;
+    if (report->reason == REASON_NODE_LOSS) {
+        report->outcome = RUN_LOST;
+        verdict_set_error(attempt, "the host ended the run, because it lost its link to the cluster");
+    }
+    report->error = (struct bytes){attempt->message, strlen(attempt->message)};
+    const bool needs_store = report_output(s);
+    for (int tries = 1; !slot_write_report(&s->given.files, report, needs_store) && tries < RESULT_TRIES; tries++) {
+        if (tries == 1)
+            LOG_ERROR("cannot write the result of a run; retrying", LOG_STRING("job", attempt->job_name));
+        (void)sleep(1);
+    }
+}
+
+void supervise(const struct supervision *supervision)
+{
+    static struct supervisor s; /* threads of a plugin may outlive this function */
+    static struct clock clock;
+    struct error err;
+    clock = (struct clock){.wall_ms = clock_system.wall_ms, .monotonic_ns = boot_ns, .arg = clock_system.arg};
+    s.given = *supervision;
+    s.began_ms = now_ms();
+    spool_init(&s.spool, s.given.files.output);
+    if (add_attempt(&s, &clock, &err) != STATUS_OK)
+        return;
+    start(&s);
+    watch(&s);
+    write_result(&s);
+    slot_close(&s.given.files); /* the keeper need not wait for the rest */
+    (void)dispatcher_free(s.dispatcher);
+    session_close();
+}
