@@ -9,6 +9,7 @@
 enum { LEAST_TAIL_BYTES = 1024 };
 
 struct host_output {
+    struct local_key key;
     struct host_outputs *all;
     struct host_output *next, **link;
     struct capture *capture;
@@ -58,10 +59,12 @@ static struct host_output *open_output(struct runner *runner, const struct local
         return NULL;
     }
     struct host_output *output = calloc(1, sizeof *output);
+    if (output != NULL)
+        output->key = *key;
     if (output == NULL ||
         capture_new(&all->budget, (size_t)runner->config.captured_output_bytes, LEAST_TAIL_BYTES, &output->capture,
                     err) != STATUS_OK ||
-        map_put(&all->by_key, key, sizeof *key, output, NULL) != STATUS_OK) {
+        map_put(&all->by_key, &output->key, sizeof *key, output, NULL) != STATUS_OK) {
         capture_unref(output != NULL ? output->capture : NULL);
         free(output);
         (void)error_set(err, STATUS_NO_MEMORY, "out of memory");

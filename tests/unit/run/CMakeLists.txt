@@ -10,7 +10,7 @@ endforeach()
 
 # Uses a real cluster and a real store.
 if(TARGET storage_lmdb)
-  foreach(test attempts output cancel drain lease local crash crash_notes outbox reattach)
+  foreach(test attempts output cancel drain lease local crash crash_notes outbox reattach hosts)
     chronos_unit_test(run_${test} SOURCES test_${test}.c fixture.c USES chronos_run)
     target_compile_definitions(test_run_${test} PRIVATE
       PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}" PROBE_DIRECTORY="${PROJECT_BINARY_DIR}/tests/plugins")

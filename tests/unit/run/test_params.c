@@ -12,6 +12,7 @@
 #include <chronos/plugin_context.h>
 
 #include "execute/params.h"
+#include "run/variables.h"
 
 static cJSON *parse(const char *text)
 {
