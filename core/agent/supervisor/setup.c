@@ -94,7 +94,7 @@ static bool is_for_job(const cJSON *variables, const char *name)
 /* Gives the command the variables of its session, such as those of /etc/environment. The job's own ones count more. */
 static void give_environment(cJSON *config)
 {
-    for (char **entry = environ; entry != NULL && *entry != NULL; entry++) {
+    for (char **entry = environ; *entry != NULL; entry++) {
         const size_t size = strcspn(*entry, "=");
         cJSON *variables = object_in(config, "env");
         struct buffer text;
@@ -157,6 +157,7 @@ static const struct supervisor_executor *find_executor(const struct supervisor_h
 enum status setup_make(const struct supervisor_host *host, const struct run_assignment *assignment, struct setup *ret,
                        struct error *err)
 {
+    static char *no_variables[1];
     const struct supervisor_executor *executor = find_executor(host, assignment->executor);
     if (executor == NULL)
         return error_set(err, STATUS_FORBIDDEN,
@@ -164,7 +165,7 @@ enum status setup_make(const struct supervisor_host *host, const struct run_assi
                          "restart the agent",
                          assignment->executor, host->config_path);
     if (geteuid() == 0)
-        (void)clearenv(); /* ${env:NAME} must not read what only root may */
+        environ = no_variables; /* ${env:NAME} must not read what only root may */
     ret->options = cJSON_IsObject(executor->options) ? cJSON_Duplicate(executor->options, true) : cJSON_CreateObject();
     if (ret->options == NULL)
         return no_memory(err);

@@ -277,6 +277,19 @@ static void the_host_has_the_last_word(void **state)
     assert_error_has("add it to executors in agent.yaml");
 }
 
+static void a_third_party_executor_runs_in_its_own_process(void **state)
+{
+    static const struct supervisor_executor probe = {.name = "probe", .file = PROBE_FILE};
+    (void)state;
+    host.executors = &probe;
+    host.executor_count = 1;
+    host.default_user = "root"; /* other users may not reach the build folder */
+    strcpy(assignment.executor, "probe");
+    configure("{\"output\":5}");
+    run_until(RUN_SUCCESS);
+    assert_int_equal(seen.report.output_bytes, 5);
+}
+
 /* --- root --- */
 
 static void commands_run_as_under_cron(void **state)
@@ -415,6 +428,7 @@ int main(void)
         cmocka_unit_test_setup(the_lease_ends_a_run_unless_it_is_extended, reset),
         cmocka_unit_test_setup(a_killed_supervisor_has_vanished, reset),
         cmocka_unit_test_setup(the_host_has_the_last_word, reset),
+        cmocka_unit_test_setup(a_third_party_executor_runs_in_its_own_process, reset),
         cmocka_unit_test_setup(commands_run_as_under_cron, reset),
         cmocka_unit_test_setup(references_do_not_read_as_root, reset),
         cmocka_unit_test_setup(a_command_gets_a_pam_session, reset),
