@@ -1,7 +1,50 @@
+#include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
+#include <unistd.h>
 
-int main(void)
+#include "agent/join.h"
+#include "agent/keeper.h"
+#include "agent/status.h"
+#include "base/process_start.h"
+
+/* Otherwise the journal could get the number of standard error. */
+static void open_standard_files(void)
 {
-    (void)puts("chronos-agent " CHRONOS_VERSION);
-    return 0;
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) != fd)
+            _exit(AGENT_EXIT_FAILED);
+}
+
+static int run_command(const struct agent_arguments *arguments)
+{
+    struct paths paths;
+    struct error err;
+    if (paths_init(arguments->data_dir, &paths, &err) != STATUS_OK)
+        return complain(AGENT_EXIT_FAILED, "%s", err.message);
+    if (arguments->command == AGENT_JOIN)
+        return join_main(&paths, arguments);
+    if (arguments->command == AGENT_RUN)
+        return keeper_main(&paths);
+    if (arguments->command == AGENT_STATUS)
+        return status_main(&paths, arguments->is_json);
+    return pause_main(&paths, arguments->command == AGENT_PAUSE);
+}
+
+int main(int argc, char **argv)
+{
+    struct agent_arguments arguments;
+    struct error err;
+    process_start_record();
+    open_standard_files();
+    (void)signal(SIGPIPE, SIG_IGN);
+    (void)signal(SIGCHLD, SIG_DFL);
+    if (argc == 2 && strcmp(argv[1], "network") == 0)
+        return network_main();
+    if (agent_arguments_parse(argc, argv, &arguments, &err) != STATUS_OK)
+        return complain(AGENT_EXIT_USAGE, "%s", err.message);
+    if (arguments.command != AGENT_HELP && arguments.command != AGENT_VERSION)
+        return run_command(&arguments);
+    (void)fputs(arguments.command == AGENT_HELP ? agent_usage : "chronos-agent " CHRONOS_VERSION "\n", stdout);
+    return AGENT_EXIT_OK;
 }

@@ -1,0 +1,169 @@
+/* Whether an assigned attempt starts. The order is what makes it start at most once: the journal, then the supervisor.
+ */
+#include "agent/held.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "agent/keeper.h"
+#include "agent/supervisor/supervisor.h"
+
+/* Slots are made ahead of need, so that so many runs start on a full disk. */
+enum { SPARE_SLOTS = 8, SLOTS_MAX = 2 * LINK_OPEN_MAX };
+
+static bool is_slot_held(const struct held_list *list, uint32_t number)
+{
+    for (const struct held *held = list->first; held != NULL; held = held->next)
+        if (held->index >= 0 && held->record.refusal[0] == '\0' && held->record.slot == number)
+            return true;
+    return false;
+}
+
+void held_prepare_slots(struct held_list *list)
+{
+    struct error err;
+    for (; list->prepared < list->count + SPARE_SLOTS; list->prepared++)
+        if (supervisor_slot_prepare((struct supervisor_slot){list->folder, list->prepared}, &err) != STATUS_OK)
+            return;
+}
+
+/* A slot that the journal lacks may still have a supervisor: after the loss of the journal. */
+static enum status find_slot(const struct held_list *list, uint32_t *ret, struct error *err)
+{
+    for (struct supervisor_slot slot = {list->folder, 0}; slot.number < SLOTS_MAX; slot.number++) {
+        if (is_slot_held(list, slot.number))
+            continue;
+        int watch = supervisor_watch(slot);
+        if (watch < 0) {
+            *ret = slot.number;
+            return supervisor_slot_prepare(slot, err);
+        }
+        (void)close(watch);
+    }
+    return error_set(err, STATUS_TOO_MANY, "all %d slots are in use", SLOTS_MAX);
+}
+
+static enum status launch(struct keeper *keeper, struct held *held, const struct run_assignment *assignment,
+                          int64_t lease_ms, struct error *err)
+{
+    const struct settings *settings = &keeper->settings;
+    struct supervisor_executor executors[ALLOWED_MAX];
+    const char *users[ALLOWED_MAX];
+    for (uint32_t i = 0; i < settings->executors.count; i++)
+        executors[i] = (struct supervisor_executor){.name = settings->executors.names[i]};
+    for (uint32_t i = 0; i < settings->users.count; i++)
+        users[i] = settings->users.names[i];
+    struct supervisor_host host = {
+        .name = keeper->identity.name,
+        .config_path = keeper->paths->settings,
+        .plugin_directory = keeper->paths->plugins,
+        .executors = executors,
+        .executor_count = settings->executors.count,
+        .default_user = settings->users.names[0],
+        .users = users,
+        .user_count = settings->users.count,
+        .uses_pam = keeper->paths->is_default,
+        .cgroup = getenv("CHRONOS_RUNS_CGROUP"),
+        .umask = keeper->umask,
+    };
+    struct supervisor_slot slot = {keeper->held.folder, held->record.slot};
+    return supervisor_start(slot, &host, assignment, lease_ms, &held->watch, err);
+}
+
+/* Why the cluster gets the attempt back, to place it again; NULL: it does not. */
+static const char *release_cause(const struct keeper *keeper, const struct link_assign *assign)
+{
+    int64_t now_ms = boottime_ms();
+    if (keeper->journal.is_paused)
+        return "the host is paused";
+    if (now_ms > assign->latest_start_boot_ms)
+        return "the assignment came after its latest start";
+    if (assign->lease_boot_ms != 0 && now_ms >= assign->lease_boot_ms)
+        return "the assignment came after the end of its lease";
+    return NULL;
+}
+
+static enum status check(const struct keeper *keeper, const struct link_assign *assign,
+                         const struct run_assignment *assignment, struct error *err)
+{
+    if (assignment->attempt != assign->attempt.number || id_compare(&assignment->execution, &assign->attempt.run) != 0)
+        return error_set(err, STATUS_INVALID, "the assignment is for another attempt");
+    if (keeper->settings.users.count == 0)
+        return error_set(err, STATUS_FORBIDDEN, "%s allows no user", keeper->paths->settings);
+    if (held_running(&keeper->held) >= keeper->settings.max_runs)
+        return error_set(err, STATUS_TOO_MANY, "the host has %u runs, as many as max_runs of %s allows",
+                         keeper->settings.max_runs, keeper->paths->settings);
+    return STATUS_OK;
+}
+
+/* CANCELLED: released. */
+static enum status start(struct keeper *keeper, struct held *held, const struct link_assign *assign, struct error *err)
+{
+    struct run_assignment assignment;
+    if (run_assignment_decode(assign->assignment, &assignment, err) != STATUS_OK)
+        return err->code;
+    TEXT_COPY(held->record.job, assignment.job_name);
+    const char *cause = release_cause(keeper, assign);
+    if (cause != NULL)
+        return error_set(err, STATUS_CANCELLED, "%s", cause);
+    if (check(keeper, assign, &assignment, err) != STATUS_OK ||
+        find_slot(&keeper->held, &held->record.slot, err) != STATUS_OK ||
+        journal_add(&keeper->journal, &held->record, &held->index, err) != STATUS_OK)
+        return err->code;
+    return launch(keeper, held, &assignment, assign->lease_boot_ms, err);
+}
+
+static void refuse(struct keeper *keeper, struct held *held, struct error *err)
+{
+    held->record.outcome = err->code == STATUS_CANCELLED ? RUN_SKIPPED : RUN_FAILED;
+    held->record.has_lease = false;
+    (void)error_wrap(err, "not started");
+    TEXT_COPY(held->record.refusal, err->message);
+    if ((held->index >= 0 ? journal_update(&keeper->journal, held->index, &held->record, err)
+                          : journal_add(&keeper->journal, &held->record, &held->index, err)) != STATUS_OK)
+        LOG_ERROR("cannot write the journal", LOG_ERROR_FIELD(err));
+}
+
+/* A released attempt has never started, so the cluster may assign it again once it has stored the release. */
+static bool is_known(struct keeper *keeper, const struct link_attempt *attempt)
+{
+    struct held *held = held_find(&keeper->held, attempt);
+    struct journal_record record;
+    if (held != NULL) {
+        held->is_asked_again = held->record.outcome == RUN_SKIPPED;
+        return true;
+    }
+    int index = journal_find(&keeper->journal, &attempt->run, attempt->number);
+    return index >= 0 && !(journal_read(&keeper->journal, index, &record) && record.outcome == RUN_SKIPPED);
+}
+
+void held_assign(struct keeper *keeper, const struct link_assign *assign)
+{
+    char run[ID_TEXT_SIZE];
+    struct error err;
+    if (is_known(keeper, &assign->attempt))
+        return;
+    struct held *held = held_append(&keeper->held);
+    if (held == NULL) {
+        LOG_ERROR("cannot hold another attempt; the next link asks for it again");
+        connection_restart(keeper);
+        return;
+    }
+    held->record = (struct journal_record){
+        .execution = assign->attempt.run,
+        .attempt = assign->attempt.number,
+        .is_open = true,
+        .has_lease = assign->lease_boot_ms != 0,
+        .taken_ms = walltime_ms(),
+        .exit_code = -1,
+    };
+    keeper->held.needs_upkeep = true;
+    id_format("exec_", &assign->attempt.run, run);
+    if (start(keeper, held, assign, &err) == STATUS_OK) {
+        LOG_INFO("run started", LOG_STRING("job", held->record.job), LOG_STRING("run", run),
+                 LOG_U64("attempt", held->record.attempt));
+        return;
+    }
+    LOG_WARN("run not started", LOG_STRING("job", held->record.job), LOG_STRING("run", run), LOG_ERROR_FIELD(&err));
+    refuse(keeper, held, &err);
+}

@@ -1,0 +1,125 @@
+#include "agent/join_call.h"
+
+#include <stdio.h>
+
+#include "agent/connection.h"
+
+enum { CONNECT_MS = 5000, HANDSHAKE_MS = 10 * 1000, CALL_MS = 60 * 1000 };
+
+struct call {
+    struct identity *identity;
+    const struct settings *settings;
+    struct link_hello hello;
+    struct uplink uplink;
+    struct redial redial;
+    struct buffer failures; /* of the present pass, one on each line */
+};
+
+/* UNAUTHENTICATED: for good. BUSY: it may work later. */
+static enum status take_refusal(const struct link_refusal *refusal, struct error *err)
+{
+    return error_set(err, link_refusal_is_final(refusal->code) ? STATUS_UNAUTHENTICATED : STATUS_BUSY, "%s",
+                     refusal->text[0] != '\0' ? refusal->text : link_refusal_name(refusal->code));
+}
+
+static enum status converse(struct call *call, struct error *err)
+{
+    struct link_message message;
+    int64_t deadline_ms = boottime_ms() + CALL_MS;
+    bool is_asked = false;
+    for (;;) {
+        enum uplink_event event = uplink_next(&call->uplink, &message, err);
+        if (event == UPLINK_FAILED)
+            return is_asked ? STATUS_BUSY : err->code == STATUS_UNAUTHENTICATED ? STATUS_IO : err->code;
+        if (event == UPLINK_OPENED) {
+            call->hello.now_boot_ms = boottime_ms();
+            deadline_ms = call->hello.now_boot_ms + LINK_WELCOME_MS;
+            uplink_send(&call->uplink, LINK_JOIN, &call->hello);
+            is_asked = true;
+        } else if (event == UPLINK_NOTHING) {
+            uplink_flush(&call->uplink);
+            if (!fd_wait(call->uplink.fd, uplink_pollfd(&call->uplink).events, deadline_ms))
+                return error_set(err, STATUS_TIMEOUT, "no answer; the cluster may have no leader");
+            uplink_read(&call->uplink);
+        } else if (message.type == LINK_REFUSAL) {
+            return take_refusal(&message.refusal, err);
+        } else if (message.type == LINK_JOINED) {
+            (void)identity_learn(call->identity, &message.welcome);
+            return STATUS_OK;
+        }
+    }
+}
+
+static enum status try_next(struct call *call, struct error *err)
+{
+    redial_take(&call->redial, call->identity);
+    struct uplink_call dial = {
+        .target = call->redial.target,
+        .identity = call->identity,
+        .settings = call->settings,
+        .has_pin = call->identity->socket[0] == '\0',
+        .connect_ms = CONNECT_MS,
+        .handshake_ms = HANDSHAKE_MS,
+    };
+    enum status status = uplink_dial(&call->uplink, &dial, err);
+    if (status == STATUS_OK)
+        status = converse(call, err);
+    if (status == STATUS_FORBIDDEN)
+        (void)error_set(err, status,
+                        "the node does not have the token's cluster key; the token is of another cluster, "
+                        "or older than a rotation, or a proxy breaks TLS open");
+    return status;
+}
+
+/* BUSY, else FORBIDDEN, if any node has answered so. */
+static enum status try_all(struct call *call, struct error *err)
+{
+    enum status result = STATUS_IO;
+    buffer_clear(&call->failures);
+    do {
+        enum status status = try_next(call, err);
+        if (status == STATUS_OK || status == STATUS_UNAUTHENTICATED)
+            return status;
+        buffer_appendf(&call->failures, "  %s: %s\n", call->redial.target, err->message);
+        if (status == STATUS_BUSY || (status == STATUS_FORBIDDEN && result != STATUS_BUSY))
+            result = status;
+    } while (!redial_pass_is_over(&call->redial));
+    return result;
+}
+
+static int conclude(const struct call *call, enum status status, const struct error *err)
+{
+    if (status == STATUS_OK)
+        return AGENT_EXIT_OK;
+    if (status == STATUS_UNAUTHENTICATED)
+        return complain(AGENT_EXIT_REFUSED, "cannot join as %s: %s", call->hello.name, err->message);
+    int code = complain(status == STATUS_FORBIDDEN ? AGENT_EXIT_REFUSED : AGENT_EXIT_UNREACHABLE, "cannot join:");
+    (void)fwrite(call->failures.data, 1, call->failures.size, stderr);
+    return code;
+}
+
+int join_call(struct identity *identity, const struct settings *settings, const uint8_t secret[LINK_SECRET_SIZE],
+              bool *ret_proxied)
+{
+    struct call call = {.identity = identity, .settings = settings, .hello.level = LINK_LEVEL};
+    struct error err;
+    uint64_t seed;
+    random_bytes_secure(&seed, sizeof seed);
+    redial_init(&call.redial, seed);
+    uplink_init(&call.uplink);
+    buffer_init(&call.failures, SETTINGS_SIZE_MAX);
+    TEXT_COPY(call.hello.name, identity->name);
+    memcpy(call.hello.secret, secret, LINK_SECRET_SIZE);
+    memcpy(call.hello.machine, identity->machine_digest, sizeof call.hello.machine);
+    facts_collect(settings, false, &call.hello.facts);
+    int64_t deadline_ms = boottime_ms() + JOIN_PATIENCE_MS;
+    enum status status;
+    while ((status = try_all(&call, &err)) == STATUS_BUSY && boottime_ms() < deadline_ms)
+        (void)poll(NULL, 0, (int)redial_after_failure(&call.redial, URGENCY_OPEN));
+    *ret_proxied = settings_proxy_for(settings, call.redial.target)[0] != '\0';
+    int code = conclude(&call, status, &err);
+    uplink_deinit(&call.uplink);
+    buffer_deinit(&call.failures);
+    explicit_bzero(call.hello.secret, sizeof call.hello.secret);
+    return code;
+}

@@ -1,0 +1,155 @@
+#include "agent/keeper.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum { AT_SIGNALS, AT_LINK, AT_CONTROL, AT_HELD };
+
+void keeper_reload(struct keeper *keeper)
+{
+    struct error err;
+    keeper->reload_error[0] = '\0';
+    if (settings_load(keeper->paths->settings, &keeper->settings, &err) != STATUS_OK ||
+        identity_load(keeper->paths->identity, &keeper->identity, &err) != STATUS_OK) {
+        TEXT_COPY(keeper->reload_error, err.message);
+        LOG_ERROR("cannot reload; the previous settings stay in use", LOG_ERROR_FIELD(&err));
+        return;
+    }
+    log_set_lowest(keeper->settings.log_level);
+    LOG_INFO("reloaded", LOG_STRING("file", keeper->paths->settings));
+    connection_refresh(keeper);
+}
+
+static enum status watch_signals(struct keeper *keeper, struct error *err)
+{
+    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGCHLD};
+    sigset_t set;
+    (void)sigemptyset(&set);
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
+        (void)sigaddset(&set, numbers[i]);
+    if (sigprocmask(SIG_BLOCK, &set, NULL) != 0 ||
+        (keeper->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK)) < 0)
+        return error_set_errno(err, STATUS_INTERNAL, errno, "watch signals");
+    return STATUS_OK;
+}
+
+/* False: stop. As the first process of a container, the keeper inherits the supervisors and must reap them. */
+static bool take_signals(struct keeper *keeper)
+{
+    struct signalfd_siginfo signal;
+    while (read(keeper->signals, &signal, sizeof signal) == sizeof signal) {
+        if (signal.ssi_signo == SIGHUP)
+            keeper_reload(keeper);
+        else if (signal.ssi_signo != SIGCHLD)
+            return false;
+    }
+    for (pid_t pid; (pid = waitpid(-1, NULL, WNOHANG)) > 0;)
+        uplink_reaped(&keeper->connection.uplink, pid);
+    return true;
+}
+
+static int64_t earlier(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms < b_ms ? a_ms : b_ms;
+}
+
+/* Does what is due, and returns when more will be. */
+static int64_t work(struct keeper *keeper)
+{
+    int64_t next_ms = connection_work(keeper);
+    next_ms = earlier(next_ms, held_work(keeper));
+    if (keeper->connection.stage == CONNECTION_WAITING)
+        next_ms = earlier(next_ms, keeper->connection.deadline_ms);
+    return earlier(next_ms, control_work(&keeper->control));
+}
+
+/* False: stop. */
+static bool wait_and_handle(struct keeper *keeper, int64_t until_ms)
+{
+    static struct pollfd fds[AT_HELD + JOURNAL_RECORDS];
+    fds[AT_SIGNALS] = (struct pollfd){.fd = keeper->signals, .events = POLLIN};
+    fds[AT_LINK] = uplink_pollfd(&keeper->connection.uplink);
+    fds[AT_CONTROL] = control_pollfd(&keeper->control);
+    uint32_t count = held_pollfds(&keeper->held, fds + AT_HELD);
+    int64_t left_ms = earlier(until_ms - boottime_ms(), INT_MAX);
+    if (poll(fds, AT_HELD + count, left_ms > 0 ? (int)left_ms : 0) <= 0)
+        return true;
+    held_handle(keeper, fds + AT_HELD, count); /* first, because messages change the list */
+    if (fds[AT_LINK].revents & ~POLLOUT)
+        connection_handle(keeper);
+    if (fds[AT_CONTROL].revents != 0)
+        control_handle(keeper);
+    return fds[AT_SIGNALS].revents == 0 || take_signals(keeper);
+}
+
+static void loop(struct keeper *keeper)
+{
+    int64_t watchdog_ms = service_watchdog_ms(), feed_ms = watchdog_ms > 0 ? 0 : INT64_MAX;
+    do {
+        if (boottime_ms() >= feed_ms) {
+            service_notify("WATCHDOG=1");
+            feed_ms = boottime_ms() + watchdog_ms;
+        }
+    } while (wait_and_handle(keeper, earlier(work(keeper), feed_ms)));
+}
+
+static enum status open_files(struct keeper *keeper, struct error *err)
+{
+    if (watch_signals(keeper, err) != STATUS_OK || paths_lock(keeper->paths, &keeper->lock, err) != STATUS_OK ||
+        journal_open(keeper->paths->journal, &keeper->journal, err) != STATUS_OK)
+        return err->code;
+    if (keeper->journal.renewal != NULL)
+        LOG_WARN("the journal has a new id; attempts that it lacks count as lost, and do not start again",
+                 LOG_STRING("cause", keeper->journal.renewal));
+    if (held_open(keeper, err) != STATUS_OK)
+        return err->code;
+    return control_open(&keeper->control, keeper->paths, err);
+}
+
+static int run(struct keeper *keeper)
+{
+    struct error err;
+    if (identity_load(keeper->paths->identity, &keeper->identity, &err) != STATUS_OK ||
+        settings_load(keeper->paths->settings, &keeper->settings, &err) != STATUS_OK)
+        return complain(AGENT_EXIT_CONFIG, "%s", err.message);
+    log_setup(keeper->settings.log_level, LOG_FORMAT_TEXT, STDERR_FILENO);
+    if (open_files(keeper, &err) != STATUS_OK)
+        return complain(err.code == STATUS_CORRUPT ? AGENT_EXIT_CONFIG : AGENT_EXIT_FAILED, "%s", err.message);
+    LOG_INFO("agent started", LOG_STRING("host", keeper->identity.name), LOG_STRING("version", CHRONOS_VERSION),
+             LOG_U64("open_attempts", keeper->held.count), LOG_BOOL("paused", keeper->journal.is_paused));
+    service_notify("READY=1\nSTATUS=connecting");
+    loop(keeper);
+    service_notify("STOPPING=1");
+    LOG_INFO("agent stopped; running commands continue", LOG_U64("running", held_running(&keeper->held)));
+    return AGENT_EXIT_OK;
+}
+
+int keeper_main(const struct paths *paths)
+{
+    struct keeper *keeper = calloc(1, sizeof *keeper);
+    if (keeper == NULL || chdir("/") != 0) {
+        free(keeper);
+        return complain(AGENT_EXIT_FAILED, "cannot start: %s", strerror(errno));
+    }
+    keeper->paths = paths;
+    keeper->umask = umask(077);
+    keeper->lock = keeper->signals = keeper->journal.fd = keeper->journal.mark_fd = keeper->held.folder = -1;
+    keeper->control = (struct control){.listener = -1, .client = -1};
+    boot_id_read(keeper->boot_id);
+    connection_init(&keeper->connection);
+    int code = run(keeper);
+    control_close(&keeper->control);
+    uplink_deinit(&keeper->connection.uplink);
+    held_close(&keeper->held);
+    journal_close(&keeper->journal);
+    fd_close(&keeper->signals);
+    fd_close(&keeper->lock);
+    free(keeper);
+    return code;
+}

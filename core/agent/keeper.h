@@ -1,0 +1,35 @@
+/* The keeper: the process of `chronos agent run`. It owns the files, decides what starts, and speaks the protocol
+ * (docs/internals/agents.md). One thread with poll(2); times are boottime_ms.
+ *
+ *   keeper.c       start, loop and stop
+ *   connection.c   dials, greets and beats
+ *   held.c         the attempts that the journal has open
+ *   control.c      answers status, pause and resume */
+#ifndef CHRONOS_AGENT_KEEPER_H
+#define CHRONOS_AGENT_KEEPER_H
+
+#include "agent/connection.h"
+#include "agent/control.h"
+#include "agent/held.h"
+#include "agent/journal.h"
+#include "agent/paths.h"
+
+struct keeper {
+    const struct paths *paths;
+    struct settings settings;
+    struct identity identity;
+    char reload_error[ERROR_MESSAGE_SIZE]; /* of the last keeper_reload; "": none */
+    uint8_t boot_id[BOOT_ID_SIZE];
+    uint32_t umask; /* at the start, for jobs */
+    int lock, signals;
+    struct journal journal;
+    struct connection connection;
+    struct held_list held;
+    struct control control;
+};
+
+int keeper_main(const struct paths *paths); /* returns the exit code */
+/* Reads agent.yaml and the identity again. After an error, the previous content stays in use. */
+void keeper_reload(struct keeper *keeper);
+
+#endif

@@ -1,0 +1,348 @@
+#include "agent/settings.h"
+
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "agent/system.h"
+#include "base/file.h"
+#include "base/nearest.h"
+#include "yaml/read.h"
+
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-@$"
+
+static const char heading[] = "# What the cluster may do on this host; see chronos-agent(8).\n"
+                              "# Allowing root or the container executor gives the cluster root on this host.\n";
+
+bool allowed_has(const struct allowed *list, const char *name)
+{
+    for (uint32_t i = 0; i < list->count; i++)
+        if (strcmp(list->names[i], name) == 0)
+            return true;
+    return false;
+}
+
+enum status allowed_add(struct allowed *list, const char *name, struct error *err)
+{
+    size_t size = strlen(name);
+    if (size == 0 || size >= ALLOWED_NAME_SIZE || strspn(name, NAME_CHARACTERS) != size || strchr("-@", name[0]))
+        return error_set(err, STATUS_INVALID, "\"%.70s\" is not a name; %s", name,
+                         strpbrk(name, ", ") != NULL ? "write a list such as [a, b]"
+                         : strchr(name, '*') != NULL ? "patterns are not allowed, so list each name"
+                                                     : "use up to 64 letters, digits, '_', '.' and '-'");
+    if (allowed_has(list, name))
+        return STATUS_OK;
+    if (list->count == ALLOWED_MAX)
+        return error_set(err, STATUS_TOO_MANY, "the limit is %d names", ALLOWED_MAX);
+    memcpy(list->names[list->count++], name, size + 1);
+    return STATUS_OK;
+}
+
+void allowed_write(const struct allowed *list, const char *separator, struct buffer *out)
+{
+    for (uint32_t i = 0; i < list->count; i++)
+        buffer_appendf(out, "%s%s", i > 0 ? separator : "", list->names[i]);
+}
+
+void settings_init(struct settings *settings)
+{
+    *settings = (struct settings){
+        .users = {{AGENT_JOBS_USER}, 1},
+        .executors = {{"shell"}, 1},
+        .max_runs = AGENT_RUNS_DEFAULT,
+        .log_level = LOG_LEVEL_INFO,
+    };
+    if (geteuid() != 0)
+        user_name_read(settings->users.names[0], ALLOWED_NAME_SIZE);
+}
+
+/* --- reading --- */
+
+/* A list, or one name. No value allows nothing: somebody has commented out the last entry. */
+static enum status read_names(const struct tree *value, struct allowed *list, struct error *err)
+{
+    *list = (struct allowed){0};
+    if (value->kind == TREE_SCALAR)
+        return tree_is_null(value) ? STATUS_OK : allowed_add(list, value->text, err);
+    for (const struct tree *item = value->first; item != NULL; item = item->next) {
+        if (value->kind != TREE_SEQUENCE || item->kind != TREE_SCALAR)
+            return error_set(err, STATUS_INVALID, "write a list of names, such as [a, b]");
+        if (allowed_add(list, item->text, err) != STATUS_OK)
+            return err->code;
+    }
+    return STATUS_OK;
+}
+
+static enum status read_users(const struct tree *value, struct settings *settings, struct error *err)
+{
+    return read_names(value, &settings->users, err);
+}
+
+static enum status read_executors(const struct tree *value, struct settings *settings, struct error *err)
+{
+    return read_names(value, &settings->executors, err);
+}
+
+static const char *text_of(const struct tree *value)
+{
+    return value->kind == TREE_SCALAR ? value->text : "";
+}
+
+static enum status read_proxy(const struct tree *value, struct settings *settings, struct error *err)
+{
+    struct proxy proxy;
+    if (tree_is_null(value) || (value->kind == TREE_SCALAR && value->text[0] == '\0'))
+        return STATUS_OK;
+    if (proxy_parse(text_of(value), &proxy, err) != STATUS_OK)
+        return err->code;
+    TEXT_COPY(settings->proxy, value->text);
+    return STATUS_OK;
+}
+
+static enum status read_no_proxy(const struct tree *value, struct settings *settings, struct error *err)
+{
+    struct buffer list;
+    buffer_init(&list, PROXY_URL_SIZE - 1);
+    buffer_append_string(&list, tree_is_null(value) ? "" : text_of(value));
+    for (const struct tree *item = value->first; item != NULL; item = item->next)
+        buffer_appendf(&list, "%s,", text_of(item));
+    bool is_valid = !list.failed && value->kind != TREE_MAPPING;
+    if (is_valid && list.size > 0)
+        TEXT_COPY(settings->no_proxy, list.data);
+    buffer_deinit(&list);
+    return is_valid ? STATUS_OK
+                    : error_set(err, STATUS_INVALID, "write a list of at most %d bytes", PROXY_URL_SIZE - 1);
+}
+
+static enum status read_max_runs(const struct tree *value, struct settings *settings, struct error *err)
+{
+    char *end;
+    long number = strtol(text_of(value), &end, 10);
+    if (*end != '\0' || number < 1 || number > AGENT_RUNS_MAX)
+        return error_set(err, STATUS_INVALID, "use a number from 1 to %d", AGENT_RUNS_MAX);
+    settings->max_runs = (uint32_t)number;
+    return STATUS_OK;
+}
+
+static enum status read_log_level(const struct tree *value, struct settings *settings, struct error *err)
+{
+    if (!log_level_parse(text_of(value), &settings->log_level))
+        return error_set(err, STATUS_INVALID, "use debug, info, warn or error");
+    return STATUS_OK;
+}
+
+static const struct key {
+    const char *name;
+    enum status (*read)(const struct tree *value, struct settings *settings, struct error *err);
+} keys[] = {
+    {"users", read_users},       {"executors", read_executors}, {"proxy", read_proxy},
+    {"no_proxy", read_no_proxy}, {"max_runs", read_max_runs},   {"log_level", read_log_level},
+};
+
+static enum status read_member(const struct tree *member, struct settings *settings, struct error *err)
+{
+    const char *near = NULL;
+    for (const struct key *key = keys; key < keys + sizeof keys / sizeof *keys; key++) {
+        if (strcmp(member->key, key->name) == 0)
+            return key->read(member, settings, err);
+        if (edit_distance(member->key, strlen(member->key), key->name, strlen(key->name)) <= 2 ||
+            (near == NULL && memmem(member->key, strlen(member->key), key->name, strlen(key->name) - 1) != NULL))
+            near = key->name;
+    }
+    if (near != NULL)
+        return error_set(err, STATUS_INVALID, "unknown key; did you mean \"%s\"?", near);
+    return error_set(err, STATUS_INVALID, "unknown key; use users, executors, proxy, no_proxy, max_runs or log_level");
+}
+
+struct reading {
+    const char *path;
+    struct error *err;
+    bool has_failed;
+};
+
+static void on_fault(void *arg, const struct yaml_fault *fault)
+{
+    struct reading *reading = arg;
+    if (fault->code == STATUS_OK || reading->has_failed)
+        return;
+    reading->has_failed = true;
+    (void)error_set(reading->err, STATUS_INVALID, "%s:%u: %s%s%s", reading->path, fault->line, fault->key,
+                    fault->key[0] != '\0' ? ": " : "", fault->sentence);
+}
+
+static enum status read_document(const char *path, const struct tree *root, struct settings *settings,
+                                 struct error *err)
+{
+    if (root == NULL)
+        return STATUS_OK;
+    if (root->kind != TREE_MAPPING)
+        return error_set(err, STATUS_INVALID, "%s:%u: write keys and values, such as \"users: [root]\"", path,
+                         root->line);
+    for (const struct tree *member = root->first; member != NULL; member = member->next)
+        if (read_member(member, settings, err) != STATUS_OK)
+            return error_wrap(err, "%s:%u: %.64s", path, member->line, member->key);
+    return STATUS_OK;
+}
+
+enum status settings_parse(const char *path, struct bytes text, struct settings *settings, struct error *err)
+{
+    struct reading reading = {.path = path, .err = err};
+    struct settings read = *settings;
+    struct tree *documents =
+        yaml_read(text.size > 0 ? text.data : "", text.size, YAML_CONFIGURATION, on_fault, &reading);
+    enum status status = reading.has_failed  ? STATUS_INVALID
+                         : documents == NULL ? error_set(err, STATUS_INVALID, "%s: not YAML", path)
+                                             : read_document(path, documents->first, &read, err);
+    tree_free(documents);
+    if (status == STATUS_OK)
+        *settings = read;
+    return status;
+}
+
+/* Leaves `text` empty if the file is missing. The caller deinits it. */
+static enum status load(const char *path, struct buffer *text, struct settings *ret, struct error *err)
+{
+    struct stat file;
+    buffer_init(text, SETTINGS_SIZE_MAX);
+    if (geteuid() == 0 && stat(path, &file) == 0 && (file.st_uid != 0 || (file.st_mode & (S_IWGRP | S_IWOTH))))
+        return error_set(err, STATUS_FORBIDDEN, "%s: users other than root can change it; run chown root and chmod 600",
+                         path);
+    enum status status = file_read(path, text, err);
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+        return status;
+    settings_init(ret);
+    return settings_parse(path, buffer_bytes(text), ret, err);
+}
+
+enum status settings_load(const char *path, struct settings *ret, struct error *err)
+{
+    struct buffer text;
+    struct settings settings;
+    enum status status = load(path, &text, &settings, err);
+    buffer_deinit(&text);
+    if (status == STATUS_OK)
+        *ret = settings;
+    return status;
+}
+
+/* --- writing --- */
+
+static const char *next_line(const char *line)
+{
+    line += strcspn(line, "\n");
+    return line + (*line == '\n');
+}
+
+/* Removes the key's line and those of its value, but not the comments after it. Returns where they stood. */
+static size_t cut_key(struct buffer *text, const char *key)
+{
+    const char *line = text->data;
+    size_t size = strlen(key);
+    while (*line != '\0' && (strncmp(line, key, size) != 0 || line[size + strspn(line + size, " ")] != ':'))
+        line = next_line(line);
+    const char *end = next_line(line);
+    for (const char *at = end; *at != '\0' && strchr(" -]#\r\n", *at) != NULL; at = next_line(at))
+        if (strchr("#\r\n", at[strspn(at, " ")]) == NULL)
+            end = next_line(at);
+    size_t offset = (size_t)(line - text->data);
+    memmove(text->data + offset, end, strlen(end) + 1);
+    text->size -= (size_t)(end - line);
+    return offset;
+}
+
+/* Sets the key to the list, or else to the string. */
+static void set_key(struct buffer *text, const char *key, const struct allowed *list, const char *string)
+{
+    struct buffer changed;
+    buffer_init(&changed, SETTINGS_SIZE_MAX);
+    size_t offset = cut_key(text, key);
+    buffer_append(&changed, text->data, offset);
+    buffer_appendf(&changed, "%s%s: %c", offset > 0 && text->data[offset - 1] != '\n' ? "\n" : "", key,
+                   list != NULL ? '[' : '\'');
+    if (list != NULL)
+        allowed_write(list, ", ", &changed);
+    for (; list == NULL && *string != '\0'; string++)
+        buffer_appendf(&changed, "%c%s", *string, *string == '\'' ? "'" : "");
+    buffer_appendf(&changed, "%c\n%s", list != NULL ? ']' : '\'', text->data + offset);
+    buffer_deinit(text);
+    *text = changed;
+}
+
+static bool are_equal(const struct allowed *a, const struct allowed *b)
+{
+    for (uint32_t i = 0; i < a->count && i < b->count; i++)
+        if (strcmp(a->names[i], b->names[i]) != 0)
+            return false;
+    return a->count == b->count;
+}
+
+/* False: the text says so already. */
+static bool edit(struct buffer *text, const struct settings *stored, const struct settings *wanted)
+{
+    bool is_new = text->size == 0;
+    uint32_t count = 0;
+    if (is_new)
+        buffer_append_string(text, heading);
+    if ((is_new || !are_equal(&stored->users, &wanted->users)) && ++count && !text->failed)
+        set_key(text, "users", &wanted->users, NULL);
+    if ((is_new || !are_equal(&stored->executors, &wanted->executors)) && ++count && !text->failed)
+        set_key(text, "executors", &wanted->executors, NULL);
+    if (strcmp(stored->proxy, wanted->proxy) != 0 && ++count && !text->failed)
+        set_key(text, "proxy", NULL, wanted->proxy);
+    if (strcmp(stored->no_proxy, wanted->no_proxy) != 0 && ++count && !text->failed)
+        set_key(text, "no_proxy", NULL, wanted->no_proxy);
+    return count > 0;
+}
+
+static enum status store(const char *path, struct buffer *text, const struct settings *wanted, struct error *err)
+{
+    struct settings check;
+    settings_init(&check);
+    if (text->failed || settings_parse(path, buffer_bytes(text), &check, err) != STATUS_OK ||
+        edit(text, &check, wanted))
+        return error_set(err, STATUS_INVALID, "%s: cannot edit a file of this layout; edit it by hand", path);
+    return file_write_atomic(path, text->data, text->size, 0600, err);
+}
+
+enum status settings_store(const char *path, const struct settings *wanted, bool *ret_changed, struct error *err)
+{
+    struct buffer text;
+    struct settings stored;
+    enum status status = load(path, &text, &stored, err);
+    bool is_changed = status == STATUS_OK && edit(&text, &stored, wanted);
+    if (is_changed)
+        status = store(path, &text, wanted, err);
+    buffer_deinit(&text);
+    if (status == STATUS_OK)
+        *ret_changed = is_changed;
+    return status;
+}
+
+/* --- the proxy --- */
+
+static const char *setting_or_variable(const char *setting, const char *lower, const char *upper)
+{
+    const char *value = setting[0] != '\0' ? setting : getenv(lower);
+    if (value == NULL || value[0] == '\0')
+        value = getenv(upper);
+    return value != NULL ? value : "";
+}
+
+const char *settings_proxy(const struct settings *settings)
+{
+    const char *url = setting_or_variable(settings->proxy, "https_proxy", "HTTPS_PROXY");
+    return strcmp(url, "none") == 0 ? "" : url;
+}
+
+const char *settings_no_proxy(const struct settings *settings)
+{
+    return setting_or_variable(settings->no_proxy, "no_proxy", "NO_PROXY");
+}
+
+const char *settings_proxy_for(const struct settings *settings, const char *target)
+{
+    struct address address;
+    if (address_split(target, &address) != NULL || proxy_is_bypassed(settings_no_proxy(settings), address.host))
+        return "";
+    return settings_proxy(settings);
+}

@@ -1,0 +1,46 @@
+/* agent.yaml: what the owner of the host allows (docs/reference/agent.md). */
+#ifndef CHRONOS_AGENT_SETTINGS_H
+#define CHRONOS_AGENT_SETTINGS_H
+
+#include "agent/proxy.h"
+#include "base/logging.h"
+
+enum {
+    ALLOWED_MAX = 32, /* users, and executors */
+    ALLOWED_NAME_SIZE = 65,
+    SETTINGS_SIZE_MAX = 64 << 10,
+    AGENT_RUNS_DEFAULT = 256,
+    AGENT_RUNS_MAX = 512,
+};
+
+struct allowed {
+    char names[ALLOWED_MAX][ALLOWED_NAME_SIZE];
+    uint32_t count;
+};
+bool allowed_has(const struct allowed *list, const char *name);
+/* OK also if the list has the name. INVALID: not a name; TOO_MANY. */
+must_use enum status allowed_add(struct allowed *list, const char *name, struct error *err);
+void allowed_write(const struct allowed *list, const char *separator, struct buffer *out);
+
+struct settings {
+    struct allowed users, executors;
+    char proxy[PROXY_URL_SIZE], no_proxy[PROXY_URL_SIZE]; /* "": as the environment says */
+    uint32_t max_runs;
+    enum log_level log_level;
+};
+
+void settings_init(struct settings *settings); /* the defaults for the effective user */
+/* Overwrites the keys that the text has. The message of an error begins with "path:line: ". */
+must_use enum status settings_parse(const char *path, struct bytes text, struct settings *settings, struct error *err);
+/* The defaults and the file, which may be missing. As root, refuses a file that others can write. */
+must_use enum status settings_load(const char *path, struct settings *ret, struct error *err);
+/* Makes the file say what `wanted` says of users, executors and proxy. Keeps its other lines. */
+must_use enum status settings_store(const char *path, const struct settings *wanted, bool *ret_changed,
+                                    struct error *err);
+/* The URL of the proxy for `target`, host:port; "": none. Borrowed from the settings or the environment. */
+const char *settings_proxy_for(const struct settings *settings, const char *target);
+/* The same before no_proxy applies, and that list. */
+const char *settings_proxy(const struct settings *settings);
+const char *settings_no_proxy(const struct settings *settings);
+
+#endif

@@ -1,0 +1,185 @@
+#include "agent/status.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/control.h"
+#include "agent/identity.h"
+#include "agent/journal.h"
+#include "agent/settings.h"
+#include "base/clock.h"
+
+enum { CLOCK_SKEW_SHOWN_MS = 5000 };
+
+static const cJSON *member(const cJSON *object, const char *key)
+{
+    return cJSON_GetObjectItemCaseSensitive(object, key);
+}
+
+static int64_t number(const cJSON *object, const char *key)
+{
+    return cJSON_IsNumber(member(object, key)) ? (int64_t)member(object, key)->valuedouble : 0;
+}
+
+static const char *in_seconds(int64_t ms, char out[DURATION_TEXT_SIZE])
+{
+    duration_format(ms < 1000 ? 1000 : ms / 1000 * 1000, out);
+    return out;
+}
+
+static void print_link(const cJSON *answer)
+{
+    char time[DURATION_TEXT_SIZE];
+    const char *name = control_text(answer, "name"), *since = control_text(answer, "since");
+    if (member(answer, "node") != NULL)
+        (void)printf("%s is connected to %s (%s) since %.19sZ.\n", name, control_text(answer, "node"),
+                     control_text(answer, "address"), since);
+    else if (member(answer, "message") != NULL)
+        (void)printf("%s has no link since %.19sZ.\n  %s\n", name, since, control_text(answer, "message"));
+    else
+        (void)printf("%s is connecting.\n", name);
+    if (member(answer, "next_try_ms") != NULL)
+        (void)printf("The agent tries again in %s.\n", in_seconds(number(answer, "next_try_ms"), time));
+    int64_t ahead_ms = number(answer, "clock_ahead_ms");
+    if (llabs(ahead_ms) >= CLOCK_SKEW_SHOWN_MS)
+        (void)printf(
+            "This host's clock was %s %s the cluster's when it connected; check NTP. Runs still start on time.\n",
+            in_seconds(llabs(ahead_ms), time), ahead_ms > 0 ? "ahead of" : "behind");
+}
+
+static void print_names(const char *label, const cJSON *names)
+{
+    const cJSON *name;
+    (void)printf("%s:%s", label, cJSON_GetArraySize(names) == 0 ? " none" : "");
+    cJSON_ArrayForEach(name, names)
+        (void)printf("%s %s", name != names->child ? "," : "", cJSON_IsString(name) ? name->valuestring : "");
+    (void)putchar('\n');
+}
+
+static void print_run(const cJSON *run)
+{
+    const char *status = control_text(run, "status");
+    char job[JOURNAL_JOB_SIZE];
+    TEXT_COPY(job, control_text(run, "job"));
+    text_make_printable(job);
+    (void)printf("%.19sZ  %-31s  %-9s  %s", control_text(run, "started_at"), control_text(run, "id"), status, job);
+    if (number(run, "attempt") > 1)
+        (void)printf(", attempt %d", (int)number(run, "attempt"));
+    if (number(run, "exit_code") > 0)
+        (void)printf(", exit code %d", (int)number(run, "exit_code"));
+    if (member(run, "error") != NULL)
+        (void)printf(", %s", control_text(run, "error"));
+    (void)puts(cJSON_IsTrue(member(run, "reported")) || strcmp(status, "running") == 0 ? "" : ", not reported yet");
+}
+
+static void print_answer(const cJSON *answer)
+{
+    const cJSON *run, *runs = member(answer, "runs");
+    print_link(answer);
+    if (cJSON_IsTrue(member(answer, "paused")))
+        (void)puts("The host is paused, so no run starts. `chronos agent resume` ends that.");
+    if (member(answer, "reload_error") != NULL)
+        (void)printf("The last reload failed, so the previous settings apply.\n  %s\n",
+                     control_text(answer, "reload_error"));
+    print_names("Users", member(answer, "users"));
+    print_names("Executors", member(answer, "executors"));
+    if (cJSON_GetArraySize(runs) == 0)
+        (void)puts("No runs yet.");
+    else
+        (void)printf("\n%-20s  %-31s  %-9s  %s\n", "STARTED", "RUN", "STATUS", "JOB");
+    cJSON_ArrayForEach(run, runs)
+        print_run(run);
+}
+
+static void print_json(const cJSON *answer)
+{
+    struct buffer out;
+    buffer_init(&out, SETTINGS_SIZE_MAX);
+    json_print(&out, answer);
+    (void)puts(out.failed ? "{}" : out.data);
+    buffer_deinit(&out);
+}
+
+/* Returns the exit code; `err` has the words. */
+static int find_why_stopped(const struct paths *paths, struct error *err)
+{
+    struct identity identity;
+    struct settings settings;
+    if (identity_load(paths->identity, &identity, err) != STATUS_OK ||
+        settings_load(paths->settings, &settings, err) != STATUS_OK)
+        return AGENT_EXIT_CONFIG;
+    (void)error_set(err, STATUS_NOT_FOUND, "the agent of %s is not running; start it with `%s%s`", identity.name,
+                    paths->is_default ? "systemctl start chronos-agent" : "chronos agent run --data-dir ",
+                    paths->is_default ? "" : paths->data);
+    return AGENT_EXIT_NOT_RUNNING;
+}
+
+static int print_stopped(const struct paths *paths, bool as_json)
+{
+    struct error err;
+    int code = find_why_stopped(paths, &err);
+    cJSON *answer = as_json ? cJSON_CreateObject() : NULL;
+    if (answer != NULL) {
+        (void)cJSON_AddStringToObject(answer, "state", "stopped");
+        (void)cJSON_AddStringToObject(answer, "message", err.message);
+        print_json(answer);
+    } else {
+        (void)puts(err.message);
+    }
+    cJSON_Delete(answer);
+    return code;
+}
+
+int status_main(const struct paths *paths, bool as_json)
+{
+    struct error err;
+    cJSON *answer;
+    enum status status = control_ask(paths, CONTROL_STATUS, &answer, &err);
+    if (status == STATUS_NOT_FOUND)
+        return print_stopped(paths, as_json);
+    if (status != STATUS_OK)
+        return complain(AGENT_EXIT_FAILED, "%s", err.message);
+    (as_json ? print_json : print_answer)(answer);
+    const char *state = control_text(answer, "state");
+    int code = strcmp(state, "connected") == 0 ? AGENT_EXIT_OK
+               : strcmp(state, "refused") == 0 ? AGENT_EXIT_REFUSED
+                                               : AGENT_EXIT_UNREACHABLE;
+    cJSON_Delete(answer);
+    return code;
+}
+
+static enum status pause_stopped(const struct paths *paths, bool is_paused, struct error *err)
+{
+    static struct journal journal;
+    struct identity identity;
+    int lock = -1;
+    if (identity_load(paths->identity, &identity, err) != STATUS_OK || paths_lock(paths, &lock, err) != STATUS_OK)
+        return err->code;
+    enum status status = journal_open(paths->journal, &journal, err);
+    if (status == STATUS_OK)
+        status = journal_set_paused(&journal, is_paused, err);
+    journal_close(&journal);
+    fd_close(&lock);
+    return status;
+}
+
+int pause_main(const struct paths *paths, bool is_paused)
+{
+    struct error err;
+    cJSON *answer = NULL;
+    enum status status = control_ask(paths, is_paused ? CONTROL_PAUSE : CONTROL_RESUME, &answer, &err);
+    if (status == STATUS_NOT_FOUND)
+        status = pause_stopped(paths, is_paused, &err);
+    else if (member(answer, "error") != NULL)
+        status = error_set(&err, STATUS_IO, "%s", control_text(answer, "error"));
+    int running = (int)number(answer, "running");
+    bool is_stopped = answer == NULL;
+    cJSON_Delete(answer);
+    if (status != STATUS_OK)
+        return complain(status == STATUS_NOT_FOUND ? AGENT_EXIT_CONFIG : AGENT_EXIT_FAILED, "%s", err.message);
+    (void)fputs(is_paused ? "Paused: no run starts until `chronos agent resume`." : "Resumed.", stdout);
+    if (is_paused && running > 0)
+        (void)printf(" %d running command%s.", running, running == 1 ? " continues" : "s continue");
+    (void)puts(is_stopped ? " The agent is not running." : "");
+    return AGENT_EXIT_OK;
+}
