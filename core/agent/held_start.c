@@ -43,14 +43,26 @@ static enum status find_slot(const struct held_list *list, uint32_t *ret, struct
     return error_set(err, STATUS_TOO_MANY, "all %d slots are in use", SLOTS_MAX);
 }
 
+static struct supervisor_executor describe_executor(const char *name, const cJSON *options, const cJSON *plugins)
+{
+    const cJSON *plugin = cJSON_GetObjectItemCaseSensitive(plugins, name);
+    return (struct supervisor_executor){
+        .name = name,
+        .options = cJSON_GetObjectItemCaseSensitive(options, name),
+        .file = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(plugin, "path")),
+        .sha256 = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(plugin, "sha256")),
+    };
+}
+
 static enum status launch(struct keeper *keeper, struct held *held, const struct run_assignment *assignment,
                           int64_t lease_ms, struct error *err)
 {
     const struct settings *settings = &keeper->settings;
     struct supervisor_executor executors[ALLOWED_MAX];
     const char *users[ALLOWED_MAX];
+    cJSON *options = cJSON_Parse(settings->options), *plugins = cJSON_Parse(settings->plugins);
     for (uint32_t i = 0; i < settings->executors.count; i++)
-        executors[i] = (struct supervisor_executor){.name = settings->executors.names[i]};
+        executors[i] = describe_executor(settings->executors.names[i], options, plugins);
     for (uint32_t i = 0; i < settings->users.count; i++)
         users[i] = settings->users.names[i];
     struct supervisor_host host = {
@@ -67,7 +79,12 @@ static enum status launch(struct keeper *keeper, struct held *held, const struct
         .umask = keeper->umask,
     };
     struct supervisor_slot slot = {keeper->held.folder, held->record.slot};
-    return supervisor_start(slot, &host, assignment, lease_ms, &held->watch, err);
+    enum status status = options == NULL || plugins == NULL
+                             ? error_set(err, STATUS_NO_MEMORY, "out of memory")
+                             : supervisor_start(slot, &host, assignment, lease_ms, &held->watch, err);
+    cJSON_Delete(options);
+    cJSON_Delete(plugins);
+    return status;
 }
 
 /* Why the cluster gets the attempt back, to place it again; NULL: it does not. */

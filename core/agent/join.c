@@ -42,7 +42,10 @@ static enum status allow_executor(struct join *join, const char *name, struct er
 {
     char path[FILE_PATH_SIZE];
     (void)snprintf(path, sizeof path, "%s/executor_%s.so", join->paths->plugins, name);
-    if (!allowed_has(&join->settings.executors, name) && access(path, F_OK) != 0)
+    cJSON *plugins = cJSON_Parse(join->settings.plugins);
+    bool is_listed = cJSON_HasObjectItem(plugins, name) || allowed_has(&join->settings.executors, name);
+    cJSON_Delete(plugins);
+    if (!is_listed && access(path, F_OK) != 0)
         return error_set(err, STATUS_INVALID, "this host has no executor %s: %s is missing", name, path);
     return allowed_add(&join->settings.executors, name, err);
 }

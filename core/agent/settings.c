@@ -49,6 +49,8 @@ void settings_init(struct settings *settings)
     *settings = (struct settings){
         .users = {{AGENT_JOBS_USER}, 1},
         .executors = {{"shell"}, 1},
+        .options = "{}",
+        .plugins = "{}",
         .max_runs = AGENT_RUNS_DEFAULT,
         .log_level = LOG_LEVEL_INFO,
     };
@@ -131,12 +133,22 @@ static enum status read_log_level(const struct tree *value, struct settings *set
     return STATUS_OK;
 }
 
+static enum status read_options(const struct tree *value, struct settings *settings, struct error *err)
+{
+    return executor_options_read(value, settings->options, err);
+}
+
+static enum status read_plugins(const struct tree *value, struct settings *settings, struct error *err)
+{
+    return executor_plugins_read(value, settings->plugins, err);
+}
+
 static const struct key {
     const char *name;
     enum status (*read)(const struct tree *value, struct settings *settings, struct error *err);
 } keys[] = {
-    {"users", read_users},       {"executors", read_executors}, {"proxy", read_proxy},
-    {"no_proxy", read_no_proxy}, {"max_runs", read_max_runs},   {"log_level", read_log_level},
+    {"users", read_users},       {"executors", read_executors}, {"proxy", read_proxy},     {"no_proxy", read_no_proxy},
+    {"max_runs", read_max_runs}, {"log_level", read_log_level}, {"options", read_options}, {"plugins", read_plugins},
 };
 
 static enum status read_member(const struct tree *member, struct settings *settings, struct error *err)
@@ -151,7 +163,8 @@ static enum status read_member(const struct tree *member, struct settings *setti
     }
     if (near != NULL)
         return error_set(err, STATUS_INVALID, "unknown key; did you mean \"%s\"?", near);
-    return error_set(err, STATUS_INVALID, "unknown key; use users, executors, proxy, no_proxy, max_runs or log_level");
+    return error_set(err, STATUS_INVALID,
+                     "unknown key; use users, executors, options, plugins, proxy, no_proxy, max_runs or log_level");
 }
 
 struct reading {
@@ -280,18 +293,26 @@ static bool are_equal(const struct allowed *a, const struct allowed *b)
 static bool edit(struct buffer *text, const struct settings *stored, const struct settings *wanted)
 {
     bool is_new = text->size == 0;
-    uint32_t count = 0;
+    const struct {
+        bool differs;
+        const char *key;
+        const struct allowed *list;
+        const char *string;
+    } changes[] = {
+        {is_new || !are_equal(&stored->users, &wanted->users), "users", &wanted->users, NULL},
+        {is_new || !are_equal(&stored->executors, &wanted->executors), "executors", &wanted->executors, NULL},
+        {strcmp(stored->proxy, wanted->proxy) != 0, "proxy", NULL, wanted->proxy},
+        {strcmp(stored->no_proxy, wanted->no_proxy) != 0, "no_proxy", NULL, wanted->no_proxy},
+    };
+    bool is_changed = false;
     if (is_new)
         buffer_append_string(text, heading);
-    if ((is_new || !are_equal(&stored->users, &wanted->users)) && ++count && !text->failed)
-        set_key(text, "users", &wanted->users, NULL);
-    if ((is_new || !are_equal(&stored->executors, &wanted->executors)) && ++count && !text->failed)
-        set_key(text, "executors", &wanted->executors, NULL);
-    if (strcmp(stored->proxy, wanted->proxy) != 0 && ++count && !text->failed)
-        set_key(text, "proxy", NULL, wanted->proxy);
-    if (strcmp(stored->no_proxy, wanted->no_proxy) != 0 && ++count && !text->failed)
-        set_key(text, "no_proxy", NULL, wanted->no_proxy);
-    return count > 0;
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        is_changed |= changes[i].differs;
+        if (changes[i].differs && !text->failed)
+            set_key(text, changes[i].key, changes[i].list, changes[i].string);
+    }
+    return is_changed;
 }
 
 static enum status store(const char *path, struct buffer *text, const struct settings *wanted, struct error *err)

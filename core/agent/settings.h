@@ -2,6 +2,7 @@
 #ifndef CHRONOS_AGENT_SETTINGS_H
 #define CHRONOS_AGENT_SETTINGS_H
 
+#include "agent/executor_settings.h"
 #include "agent/proxy.h"
 #include "base/logging.h"
 
@@ -24,7 +25,8 @@ void allowed_write(const struct allowed *list, const char *separator, struct buf
 
 struct settings {
     struct allowed users, executors;
-    char proxy[PROXY_URL_SIZE], no_proxy[PROXY_URL_SIZE]; /* "": as the environment says */
+    char proxy[PROXY_URL_SIZE], no_proxy[PROXY_URL_SIZE];                  /* "": as the environment says */
+    char options[EXECUTOR_SETTINGS_SIZE], plugins[EXECUTOR_SETTINGS_SIZE]; /* JSON objects */
     uint32_t max_runs;
     enum log_level log_level;
 };

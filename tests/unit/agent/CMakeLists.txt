@@ -1,0 +1,2 @@
+chronos_unit_test(agent_journal SOURCES test_journal.c USES chronos_agent)
+chronos_unit_test(agent_input SOURCES test_input.c USES chronos_agent)
