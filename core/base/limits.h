@@ -37,6 +37,32 @@ enum {
     /* Names of removed members in the state; beyond it the oldest one is dropped. */
     REMOVED_NODES_MAX = 256,
 
+    /* Hosts. */
+    HOSTS_MAX = 20000,
+    HOST_NAME_BYTES_MAX = 253, /* the limit of a DNS name */
+    HOST_TAGS_MAX = 32,        /* of a host, each as long as that of a node; its `for` has SCOPE_TAGS_MAX bytes */
+    HOST_PATTERNS_MAX = 100,   /* in `hosts` of a job, and in a token: each is compared with every host */
+    HOST_TOKENS_MAX = 1000,
+    HOST_FACT_LIST_MAX = 512,             /* bytes of the executors, and of the users, that a host reports */
+    HOST_ADDRESSES_MAX = 1024,            /* bytes of the addresses at which agents reach one node */
+    HOST_BATCH_MAX = 512,                 /* items of one command, and host runs that one step changes */
+    HOST_START_WITHIN_MS = 60000,         /* after its assignment; later an agent gives the attempt back */
+    HOST_GRACE_MS = 60000,                /* after latest start and timeout; then a run without a result is given up */
+    HOST_UNKNOWN_HOURS = 24,              /* the same for an unknown run without a timeout */
+    HOST_LEASE_MAX_MS = 30000,            /* of a movable run; also how long agents have to leave a dead node */
+    HOST_EPHEMERAL_MS = 3600000,          /* an ephemeral host is removed when it is lost for so long */
+    HOSTS_LOST_TOGETHER_MS = 15000,       /* hosts that are lost within it are one message */
+    HOSTS_COMPARED_MAX = 512,             /* a movable run goes to the least loaded of so many hosts */
+    JOB_HOST_RUNS_MAX = 200000,           /* open ones of a job; beyond it further rounds wait for their hosts */
+    ROLLOUT_WAIT_FOR_ABSENT_MS = 3600000, /* the default */
+    ROLLOUT_GROUPS_MAX = 30000,           /* different outputs of one run */
+    ROLLOUT_OUTPUT_BYTES_MAX = 4 << 20,   /* of these in the state; of further ones it keeps only the end: */
+    ROLLOUT_OUTPUT_END_MAX = 256,
+    ROLLOUT_ROUNDS_KEPT = 3,              /* newest rounds of a job with a row for each host. Older ones keep: */
+    ROLLOUT_FAILURES_KEPT = 500,          /* rows of failed hosts; of all other hosts the status */
+    ROLLOUT_GROUPS_KEPT = 16,             /* outputs of successes */
+    ROLLOUT_OUTPUT_BYTES_KEPT = 64 << 10, /* of these and of the outputs of failures */
+
     /* Log entries (docs/internals/formats.md, "Log"). */
     ENTRY_SIZE_MAX = 1 << 20,
     DECISIONS_PER_ENTRY_MAX = 512,

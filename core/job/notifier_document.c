@@ -27,7 +27,8 @@ static bool is_among(const char *word, const char *const *words)
 
 const char *notifier_event_name(uint32_t kind)
 {
-    bool is_chosen = job_event_is_message((enum job_event)kind) && kind != EVENT_NONE && kind != EVENT_DELETED;
+    bool is_chosen = job_event_is_message((enum job_event)kind) && kind != EVENT_NONE && kind != EVENT_DELETED &&
+                     kind < EVENT_HOSTS_LOST;
     return is_chosen ? job_event_name((enum job_event)kind) : NULL;
 }
 

@@ -17,7 +17,7 @@ static struct bytes move_texts(char **at, struct bytes texts)
 static enum status copy_rules(struct rules *rules, const struct job_rules *given)
 {
     size_t size = given->exclude.size + given->only.size + given->locks.size + given->notify.size +
-                  given->tells_of.size + given->variables.size;
+                  given->tells_of.size + given->variables.size + given->hosts.size + given->hosts_for.size;
     char *texts = malloc(size > 0 ? size : 1), *at = texts;
     if (texts == NULL)
         return STATUS_NO_MEMORY;
@@ -30,6 +30,8 @@ static enum status copy_rules(struct rules *rules, const struct job_rules *given
     rules->given.notify = move_texts(&at, given->notify);
     rules->given.tells_of = move_texts(&at, given->tells_of);
     rules->given.variables = move_texts(&at, given->variables);
+    rules->given.hosts = move_texts(&at, given->hosts);
+    rules->given.hosts_for = move_texts(&at, given->hosts_for);
     rules->given.ping_key = (struct bytes){NULL, 0}; /* a secret that the scheduler does not need */
     rules->calendars_version = 0;
     return STATUS_OK;

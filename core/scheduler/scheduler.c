@@ -343,6 +343,11 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
         s->ended_since_sweep++;
         close_run(s, &change->execution);
         break;
+    case CHANGE_HOST:
+    case CHANGE_HOST_SETUP:
+    case CHANGE_CENSUS:
+    case CHANGE_ROLLOUT:
+    case CHANGE_HOST_RUN:
     case CHANGE_DROPPED:
     case CHANGE_PLUGIN:
         break;

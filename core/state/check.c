@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "state/hosts/keys_internal.h"
 #include "state/rows/audit.h"
 #include "state/state_internal.h"
 
@@ -245,6 +246,14 @@ static void check_link(struct check *c, struct bytes key, struct bytes row)
         PROBLEM(c, key, "the dependency is listed in one direction only");
 }
 
+static void check_hosts(struct check *c, struct bytes key, struct bytes row)
+{
+    enum state_table table;
+    struct fleet_key needed;
+    if (hosts_row_needs(c->table, key, row, &table, &needed) && !is_there(c, table, FLEET_BYTES(needed)))
+        PROBLEM(c, key, "the row of %s that it needs is not there", state_table_name(table));
+}
+
 static void check_relations(struct check *c, struct bytes key, struct bytes row)
 {
     switch (c->table) {
@@ -301,6 +310,12 @@ static void check_relations(struct check *c, struct bytes key, struct bytes row)
         return;
     case STATE_STRIKES:
         check_strikes(c, key);
+        return;
+    case STATE_HOSTS:
+    case STATE_FLEET:
+    case STATE_ROLLOUTS:
+    case STATE_HOST_RUNS:
+        check_hosts(c, key, row);
         return;
     case STATE_RESOURCES:
     case STATE_EVENTS:

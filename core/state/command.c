@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "state/command_decode.h"
 #include "state/rows/fields.h"
 #include "state/rows/record_internal.h"
 
@@ -177,7 +178,7 @@ static void put_header(struct buffer *out, enum command_type type)
     put_i64(out, 0); /* the stamp */
 }
 
-static void put_tagged_header(struct buffer *out, enum command_type type)
+void put_tagged_header(struct buffer *out, enum command_type type)
 {
     put_u8(out, (uint8_t)type);
     put_u8(out, COMMAND_FORMAT_TAGGED);
@@ -327,7 +328,7 @@ void assign_encode(const struct placement_node *nodes, uint32_t node_count, cons
     }
 }
 
-static void put_report(struct buffer *out, const struct run_report *report)
+void put_report(struct buffer *out, const struct run_report *report)
 {
     put_id(out, &report->execution);
     put_u32(out, report->attempt);
@@ -477,6 +478,8 @@ void trigger_cause_encode(const struct trigger_cause *cause, struct buffer *comm
         command_add_field(command, COMMAND_FIELD_LINK, cause->link);
     if (!id_is_zero(&cause->replayed))
         command_add_field(command, COMMAND_FIELD_REPLAYED, (struct bytes){cause->replayed.bytes, ID_SIZE});
+    if (!id_is_zero(&cause->failed_hosts_of))
+        command_add_field(command, COMMAND_FIELD_FAILED_HOSTS, (struct bytes){cause->failed_hosts_of.bytes, ID_SIZE});
 }
 
 static void end_without_fields(struct buffer *out)

@@ -45,6 +45,16 @@ enum command_type {
     COMMAND_PING_EXTEND = 27,
     COMMAND_OWE = 28,
     COMMAND_HOLD = 29,
+    COMMAND_HOST_JOIN = 30, /* this one and the following: state/hosts/commands.h */
+    COMMAND_HOST_PRESENCE = 31,
+    COMMAND_HOST_EDIT = 32,
+    COMMAND_HOST_TOKEN = 33,
+    COMMAND_HOST_REVOKE = 34,
+    COMMAND_HOST_KEY = 35,
+    COMMAND_HOST_ADDRESS = 36,
+    COMMAND_HOST_REPORT = 37,
+    COMMAND_HOST_STEP = 38,
+    COMMAND_ROLLOUT_CONTROL = 39,
 };
 enum {
     COMMAND_FORMAT = 1,
@@ -85,6 +95,7 @@ enum {
     COMMAND_FIELD_NO_DEPENDENTS = COMMAND_FIELD_OWN + 4,
     COMMAND_FIELD_LINK = COMMAND_FIELD_OWN + 5,
     COMMAND_FIELD_REPLAYED = COMMAND_FIELD_OWN + 6,
+    COMMAND_FIELD_FAILED_HOSTS = COMMAND_FIELD_OWN + 7,
 };
 /* Adds a field of the command's type; in ascending order. A command of format 1 becomes one of format 2. */
 void command_add_field(struct buffer *command, uint16_t tag, struct bytes value);
@@ -246,8 +257,9 @@ struct trigger_cause {
     uint32_t job_version;              /* REPLAY: that of the run; 0: the newest */
     char executor[EXECUTOR_TEXT_SIZE]; /* with job_version: its executor */
     bool no_dependents;
-    struct bytes link;  /* see struct run_extras; borrowed */
-    struct id replayed; /* REPLAY at level 3: the round of the run; zero: not given */
+    struct bytes link;         /* see struct run_extras; borrowed */
+    struct id replayed;        /* REPLAY at level 3: the round of the run; zero: not given */
+    struct id failed_hosts_of; /* level 3, a job with `all` hosts: only those that failed in this run; zero: all */
     /* DEPENDENCY: the START event that it answers. NOTIFICATION: those that the message reports (none: a sample, for a
      * test); `is_last`: no other notifier needs them. The command takes effect only while all of them are there. */
     uint32_t event_count;
@@ -259,7 +271,8 @@ struct trigger_cause {
 void trigger_cause_encode(const struct trigger_cause *cause, struct buffer *command);
 
 /* ASSIGN: gives open runs to nodes. Apply accepts an item only if the run is at `attempt` and is READY, or BACKOFF
- * and due at the stamp, or WAITING while no other run of its job blocks it. The new attempt is `attempt` + 1. */
+ * and due at the stamp, or WAITING while no other run of its job blocks it. The new attempt is `attempt` + 1.
+ * A run on hosts begins its rollout instead, whichever node the item names; likewise in DECIDE and TRIGGER. */
 struct assignment {
     struct id execution;
     uint32_t attempt;

@@ -35,7 +35,7 @@ static void take_text_field(struct reader *fields, struct bytes value, char *out
 static uint16_t own_count(enum command_type type)
 {
     if (type == COMMAND_TRIGGER)
-        return COMMAND_FIELD_REPLAYED - COMMAND_FIELD_OWN + 1;
+        return COMMAND_FIELD_FAILED_HOSTS - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_JOB_PUT)
         return COMMAND_FIELD_SHOWN - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_SWEEP)
@@ -382,6 +382,8 @@ bool take_trigger_cause(const struct command_own *own, struct trigger_cause *ret
         return false;
     if (own_value(own, COMMAND_FIELD_REPLAYED)->size == ID_SIZE)
         memcpy(ret->replayed.bytes, own_value(own, COMMAND_FIELD_REPLAYED)->data, ID_SIZE);
+    if (own_value(own, COMMAND_FIELD_FAILED_HOSTS)->size == ID_SIZE)
+        memcpy(ret->failed_hosts_of.bytes, own_value(own, COMMAND_FIELD_FAILED_HOSTS)->data, ID_SIZE);
     if (trigger->data != NULL)
         ret->trigger = (enum run_trigger) * (const uint8_t *)trigger->data;
     if (scheduled->data != NULL)

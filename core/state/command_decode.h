@@ -72,4 +72,8 @@ struct strike take_strike(struct reader *r);
 void take_release(struct reader *r, char ret_executor[STRIKE_EXECUTOR_SIZE]);
 void take_idempotency(struct reader *r, struct idempotency *ret);
 
+/* command.c: for the encoders of state/hosts/commands.h */
+void put_tagged_header(struct buffer *out, enum command_type type);
+void put_report(struct buffer *out, const struct run_report *report);
+
 #endif

@@ -7,7 +7,7 @@
  *   3       rounds, health and alerts (state/rows/rounds.h, state/rows/health.h, state/rows/alerts.h)
  *           pings with a period, a rid and a new key (state/apply/ping*.c); runs that retention keeps (history.h)
  *           reasons for what a restore drops (restores.h); fencing numbers (state/apply/fencing.c)
- *           runs that wait for a connection or for their team (REPORT_WAITS)
+ *           runs that wait for a connection or for their team (REPORT_WAITS); hosts (state/hosts/rows.h)
  *
  * For a new type of entry, a changed meaning of one, or a new format of a row: add a level above and raise
  * FEATURE_LEVEL. Write it only once that level is in force; read it always. */

@@ -42,7 +42,13 @@ static const struct {
     [STATE_HEALTH] = {"health", 0},
     [STATE_ROUNDS] = {"rounds", 0},
     [STATE_ALERTS] = {"alerts", 0},
+    [STATE_HOSTS] = {"hosts", CHRONOS_TABLE_SEQUENTIAL},
+    [STATE_FLEET] = {"fleet", CHRONOS_TABLE_SMALL_ROWS},
+    [STATE_ROLLOUTS] = {"rollouts", 0},
+    [STATE_HOST_RUNS] = {"host_runs", CHRONOS_TABLE_SMALL_ROWS},
 };
+
+static_assert((int)STATE_TABLE_COUNT <= (int)STORE_TABLES_MIN, "every backend has space for them");
 
 static const char meta_format[] = "format";
 static const char meta_applied[] = "applied";

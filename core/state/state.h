@@ -77,6 +77,15 @@ enum state_change_kind {
     /* key = name of a job that pauses list; row = its new name, empty: it is deleted. It stands for the changes of
      * their rows, which can be many and large. */
     CHANGE_PAUSED_NAME,
+    CHANGE_HOST,       /* host, `row` = row of hosts; empty: it is removed */
+    CHANGE_HOST_SETUP, /* the cluster's key for hosts, or the addresses of a node: read them again */
+    CHANGE_CENSUS,     /* `row` = struct host_census, encoded */
+    CHANGE_ROLLOUT,    /* execution, serial, `row` = struct rollout_row, encoded; empty: it is deleted */
+    /* host, execution, serial, `host_phase`, `count` = attempt, `reason` = its `cancel`; no row. It comes when an
+     * attempt is assigned or is to be cancelled, and when the host run becomes unknown or ends. Then `status` and
+     * `reason` are those of the end, and `is_new_status` is false if it had ended before, or if the run moves to
+     * another host. */
+    CHANGE_HOST_RUN,
 };
 struct state_change {
     enum state_change_kind kind;
@@ -90,6 +99,8 @@ struct state_change {
     uint64_t count;
     int64_t scheduled_ms, started_ms, completed_ms;
     int64_t clock_behind_ms;
+    uint32_t host;      /* serial */
+    uint8_t host_phase; /* enum host_phase */
     bool was_open;      /* CLOSED: the run was in `open` */
     bool is_new;        /* JOB: created */
     bool is_new_status; /* OPEN: created, or its status (pending, running) was another one */
@@ -231,6 +242,10 @@ enum state_table {
     STATE_HEALTH,
     STATE_ROUNDS,
     STATE_ALERTS,
+    STATE_HOSTS, /* this one and the following: state/hosts/read.h */
+    STATE_FLEET,
+    STATE_ROLLOUTS,
+    STATE_HOST_RUNS,
     STATE_TABLE_COUNT,
     STATE_TABLES_RELEASED = STATE_RESOURCES /* those of feature level 1 */
 };

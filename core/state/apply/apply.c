@@ -95,6 +95,8 @@ static enum status dispatch(struct apply *a, enum command_type type)
         return apply_restore(a);
     case COMMAND_FEATURE_LEVEL:
         return apply_feature_level(a);
+    default:
+        break;
     }
     return error_set(a->err, STATUS_NOT_IMPLEMENTED,
                      "the command has type %u, written by a newer version of Chronos; skipping it would let the "

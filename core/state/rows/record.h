@@ -79,7 +79,16 @@ enum {
       "The request waits for a free connection (executors.http.max_connections and "                                   \
       "executors.http.max_connections_per_host).")                                                                     \
     X(TEAM_LIMIT, "team_limit", "The team of the job has as many runs as its max_running allows.")                     \
-    X(TEAM_NODES, "team_nodes", "No running node for this job has the node_tags of its team.")
+    X(TEAM_NODES, "team_nodes", "No running node for this job has the node_tags of its team.")                         \
+    X(NO_HOST, "no_host", "No host matches the placement of the job.")                                                 \
+    X(HOST_ABSENT, "host_absent", "The host was not connected.")                                                       \
+    X(HOST_DRAINING, "host_draining", "The host is drained and gets no new runs.")                                     \
+    X(HOST_PAUSED, "host_paused", "The agent of the host is paused.")                                                  \
+    X(HOST_LOST, "host_lost", "The host did not report the end of the run.")                                           \
+    X(HOST_REMOVED, "host_removed", "The host was removed.")                                                           \
+    X(SPREAD, "spread", "The host starts at its own offset within spread.")                                            \
+    X(ROLLOUT, "rollout", "The rollout is paused, or other hosts come first (at_once, first).")                        \
+    X(ROLLOUT_STOPPED, "rollout_stopped", "The rollout stopped, because other hosts failed (stop_after, first).")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")

@@ -32,6 +32,16 @@ static const struct member_field rule_fields[] = {
     TEXTS(21, job_rules, variables),
     INT(22, job_rules, ping_every_ms),
     INT(30, job_rules, tells_output),
+    TEXTS(31, job_rules, hosts),
+    TEXTS(32, job_rules, hosts_for),
+    INT(33, job_rules, on_all_hosts),
+    INT(34, job_rules, wait_for_absent_ms),
+    INT(35, job_rules, at_once),
+    INT(36, job_rules, at_once_percent),
+    INT(37, job_rules, stop_after),
+    INT(38, job_rules, stop_after_percent),
+    INT(39, job_rules, first),
+    INT(40, job_rules, spread_ms),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),         BYTES(2, run_extras, backfill),       INT(3, run_extras, no_dependents),
@@ -39,7 +49,8 @@ static const struct member_field extra_fields[] = {
     BYTES(7, run_extras, reported),      INT(8, run_extras, reported_bytes),   INT(9, run_extras, siblings),
     BYTES(10, run_extras, link),         BYTES(11, run_extras, reported_tail), INT(12, run_extras, ping_rid),
     ID(15, run_extras, round),           INT(16, run_extras, round_flags),     BYTES(17, run_extras, alerts),
-    INT(18, run_extras, fencing_number),
+    INT(18, run_extras, fencing_number), INT(19, run_extras, on_hosts),        TEXTS(20, run_extras, host),
+    BYTES(21, run_extras, host_counts),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),

@@ -32,6 +32,15 @@ struct job_rules {
     struct bytes ping_key;  /* one text: the secret part of ping_url */
     struct bytes variables; /* that its config names */
     int64_t ping_every_ms;  /* level 3: the schedule is "@every" this long, and each ping moves its anchor */
+    /* Level 3, of a job on hosts. Its spec has PLACEMENT_ANY, and `node_tags` are those that a host must have. */
+    struct bytes hosts; /* patterns of names (state/hosts/match.h); empty: the job runs on nodes */
+    struct bytes
+        hosts_for;        /* "key=value": tags of the scope that the hosts must serve; empty: an administrator's job */
+    int64_t on_all_hosts; /* 1: `all` */
+    int64_t wait_for_absent_ms; /* 0: no wait, so the writer fills in ROLLOUT_WAIT_FOR_ABSENT_MS; also without `all` */
+    int64_t at_once, at_once_percent; /* at most one of the two, as with stop_after; these count only with `all` */
+    int64_t stop_after, stop_after_percent;
+    int64_t first, spread_ms;
     /* Of a notifier: */
     int64_t tells;         /* a bit for each enum job_event */
     int64_t tells_repeats; /* 1: of each failure, not only of the first in a row */
@@ -70,11 +79,15 @@ struct run_extras {
     int64_t ping_rid;           /* level 3: see struct ping */
     struct bytes link;          /* RUN_LINK_SIZE bytes: the span of the request that asked for the run */
     /* Feature level 3: */
-    struct id round;        /* zero: the run begins its round */
-    int64_t round_flags;    /* rounds.h; those that follow from the trigger are left out */
-    struct bytes alerts;    /* of a notification: serials of the jobs that it is about, 8 bytes each */
-    int64_t fencing_number; /* of the newest attempt; 0: it got no lock */
+    struct id round;          /* zero: the run begins its round */
+    int64_t round_flags;      /* rounds.h; those that follow from the trigger are left out */
+    struct bytes alerts;      /* of a notification: serials of the jobs that it is about, 8 bytes each */
+    int64_t fencing_number;   /* of the newest attempt; 0: it got no lock */
+    int64_t on_hosts;         /* ON_...: it has a rollout (state/hosts/rollout.h), and never a node; 0: on a node */
+    struct bytes host;        /* ON_ONE_HOST: one text: the host of its newest attempt, or the one that it waits for */
+    struct bytes host_counts; /* ON_ALL_HOSTS: a u32 for each status of a host run, then `paused` and `stopped` */
 };
+enum { ON_ONE_HOST = 1, ON_ALL_HOSTS = 2 };
 enum { WARNED_AT_LEVEL_2 = 1, WARNED_AS_SLOW = 2 /* it counts in the job's row of `health` */ };
 enum { RUN_LINK_SIZE = 16 + 8 + 1 }; /* trace id, span id, flags of W3C trace context */
 bool run_extras_are_used(const struct run_extras *extras);
@@ -198,7 +211,9 @@ must_use enum status link_row_decode(struct bytes row, struct link_row *ret, str
     X(START, "start")           /* all that a job depends on has ended as asked: it is to run */                       \
     X(HELD, "held")                                                                                                    \
     X(DELETED, "deleted") /* closes the alert of a job that is gone */                                                 \
-    X(BLOCKED, "blocked")
+    X(BLOCKED, "blocked")                                                                                              \
+    X(HOSTS_LOST, "hosts_lost") /* this one and the next are about no job: `serial` is 0, `error` has the text */      \
+    X(HOSTS_BACK, "hosts_back")
 #define X(symbol, text) EVENT_##symbol,
 enum job_event { EVENT_TABLE(X) EVENT_COUNT };
 #undef X

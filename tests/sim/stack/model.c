@@ -348,6 +348,11 @@ static void change_one(struct sim *sim, struct node *node, const struct state_ch
     case CHANGE_TALLY:
     case CHANGE_EVENT:
     case CHANGE_BACKFILL:
+    case CHANGE_HOST:
+    case CHANGE_HOST_SETUP:
+    case CHANGE_CENSUS:
+    case CHANGE_ROLLOUT:
+    case CHANGE_HOST_RUN:
     case CHANGE_PAUSED_NAME:
     case CHANGE_PLUGIN:
     case CHANGE_HEALTH:

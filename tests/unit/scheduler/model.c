@@ -427,6 +427,11 @@ void model_change(struct sim *sim, const struct state_change *change)
     case CHANGE_TALLY:
     case CHANGE_EVENT:
     case CHANGE_BACKFILL:
+    case CHANGE_HOST:
+    case CHANGE_HOST_SETUP:
+    case CHANGE_CENSUS:
+    case CHANGE_ROLLOUT:
+    case CHANGE_HOST_RUN:
     case CHANGE_PAUSED_NAME:
     case CHANGE_PLUGIN:
     case CHANGE_CLOCK:

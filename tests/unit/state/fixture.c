@@ -206,6 +206,11 @@ static void mirror_change(struct mirror *mirror, const struct state_change *chan
     case CHANGE_RESOURCE:
     case CHANGE_EVENT:
     case CHANGE_BACKFILL:
+    case CHANGE_HOST:
+    case CHANGE_HOST_SETUP:
+    case CHANGE_CENSUS:
+    case CHANGE_ROLLOUT:
+    case CHANGE_HOST_RUN:
     case CHANGE_PAUSED_NAME:
     case CHANGE_PLUGIN:
     case CHANGE_NODE:

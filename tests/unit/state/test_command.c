@@ -136,6 +136,7 @@ static void encode(enum command_type type, struct buffer *out)
     case COMMAND_HOLD:
     case COMMAND_STRIKE:
     case COMMAND_RELEASE:
+    default:
         break; /* format 2 alone: test_rules.c, test_strikes.c */
     case COMMAND_RESTORE:
         restore_encode(&(struct restore){.cluster = id_a, .digest = {1, 2}, .keep_marks = true}, out);
@@ -301,6 +302,7 @@ static bool decode(enum command_type type, struct reader r)
     case COMMAND_HOLD:
     case COMMAND_STRIKE:
     case COMMAND_RELEASE:
+    default:
         break;
     case COMMAND_RESTORE:
         restore = take_restore(&r);

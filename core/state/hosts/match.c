@@ -1,0 +1,84 @@
+#include "state/hosts/match.h"
+
+#include <string.h>
+
+#include "state/rows/members.h"
+
+#define LETTERS_AND_DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+
+bool host_pattern_is_valid(const char *pattern)
+{
+    const size_t size = strspn(pattern, LETTERS_AND_DIGITS ".-_*?");
+    return size > 0 && size <= HOST_NAME_BYTES_MAX && pattern[size] == '\0' && strchr(".-_", pattern[0]) == NULL;
+}
+
+static bool is_plain(const char *pattern)
+{
+    return strpbrk(pattern, "*?") == NULL;
+}
+
+bool host_name_is_valid(const char *name)
+{
+    return host_pattern_is_valid(name) && is_plain(name);
+}
+
+/* Only the newest "*" takes more, so the time is at most the product of both lengths. */
+bool host_pattern_matches(const char *pattern, const char *name)
+{
+    const char *after_star = NULL, *taken = NULL;
+    while (*name != '\0') {
+        if (*pattern == '*') {
+            after_star = ++pattern;
+            taken = name;
+        } else if (*pattern == '?' || *pattern == *name) {
+            pattern++;
+            name++;
+        } else if (after_star != NULL) {
+            pattern = after_star;
+            name = ++taken;
+        } else {
+            return false;
+        }
+    }
+    return pattern[strspn(pattern, "*")] == '\0';
+}
+
+bool host_patterns_match(struct bytes patterns, const char *name)
+{
+    for (const char *pattern = NULL; (pattern = texts_next(patterns, pattern)) != NULL;)
+        if (host_pattern_matches(pattern, name))
+            return true;
+    return false;
+}
+
+static bool shares_value(struct bytes host_scopes, struct bytes scope_tags, const char *tag)
+{
+    const size_t key_size = strcspn(tag, "=") + 1;
+    for (const char *other = NULL; (other = texts_next(host_scopes, other)) != NULL;)
+        if (strncmp(other, tag, key_size) == 0 && texts_have(scope_tags, other))
+            return true;
+    return false;
+}
+
+bool host_serves_scope(struct bytes host_scopes, struct bytes scope_tags)
+{
+    for (const char *tag = NULL; (tag = texts_next(host_scopes, tag)) != NULL;)
+        if (!shares_value(host_scopes, scope_tags, tag))
+            return false;
+    return host_scopes.size > 0;
+}
+
+bool host_matches(const struct host_row *host, const struct job_spec *spec)
+{
+    for (uint32_t i = 0; i < spec->node_tag_count; i++)
+        if (!texts_have(host->tags, spec->node_tags[i]))
+            return false;
+    return host_patterns_match(spec->rules.hosts, host->name) &&
+           (spec->rules.hosts_for.size == 0 || host_serves_scope(host->scopes, spec->rules.hosts_for));
+}
+
+const char *job_named_host(const struct job_rules *rules)
+{
+    const char *first = texts_next(rules->hosts, NULL);
+    return first != NULL && texts_next(rules->hosts, first) == NULL && is_plain(first) ? first : NULL;
+}

@@ -1,0 +1,27 @@
+/* Names of hosts, and which hosts a job may use. No I/O; any thread. */
+#ifndef CHRONOS_STATE_HOSTS_MATCH_H
+#define CHRONOS_STATE_HOSTS_MATCH_H
+
+#include "state/hosts/rows.h"
+
+/* 1 to HOST_NAME_BYTES_MAX letters, digits, ".", "-" and "_", beginning with a letter or a digit. */
+bool host_name_is_valid(const char *name);
+/* As a name, with "*" for any text and "?" for one character. Case counts. */
+bool host_pattern_is_valid(const char *pattern);
+bool host_pattern_matches(const char *pattern, const char *name);
+bool host_patterns_match(struct bytes patterns, const char *name); /* texts; one is enough */
+
+/* Whether a host with this `for` serves a scope with these tags (both texts, "key=value"): for each key that the host
+ * names, the scope has one of the host's values. A host without `for` serves no scope. */
+bool host_serves_scope(struct bytes host_scopes, struct bytes scope_tags);
+/* By `hosts`, `tags` and `for` of the job; presence does not count. */
+bool host_matches(const struct host_row *host, const struct job_spec *spec);
+
+static inline bool job_runs_on_hosts(const struct job_rules *rules)
+{
+    return rules->hosts.size > 0;
+}
+/* The name, if `hosts` is one plain name; otherwise NULL. Borrowed. */
+const char *job_named_host(const struct job_rules *rules);
+
+#endif

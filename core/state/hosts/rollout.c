@@ -1,0 +1,260 @@
+#include "state/hosts/rollout.h"
+
+#include "state/hosts/keys_internal.h"
+
+/* Tags are on disk: append only. */
+static const struct member_field rollout_fields[] = {
+    INT(1, rollout_row, serial),
+    INT(2, rollout_row, is_all),
+    INT(3, rollout_row, is_movable),
+    INT(4, rollout_row, stage),
+    INT(5, rollout_row, counts[0]),
+    INT(6, rollout_row, counts[1]),
+    INT(7, rollout_row, counts[2]),
+    INT(8, rollout_row, counts[3]),
+    INT(9, rollout_row, counts[4]),
+    INT(10, rollout_row, counts[5]),
+    INT(11, rollout_row, counts[6]),
+    INT(12, rollout_row, counts[7]),
+    INT(13, rollout_row, counts[8]),
+    INT(14, rollout_row, host),
+    INT(15, rollout_row, groups),
+    INT(16, rollout_row, group_bytes),
+    INT(17, rollout_row, is_paused),
+    INT(18, rollout_row, stop),
+    INT(19, rollout_row, cancel),
+    INT(20, rollout_row, has_ended),
+    INT(21, rollout_row, due_ms),
+    INT(22, rollout_row, begun_ms),
+    INT(23, rollout_row, last_host),
+    INT(24, rollout_row, cursor),
+    INT(25, rollout_row, best),
+    INT(26, rollout_row, best_load),
+    INT(27, rollout_row, compared),
+    INT(28, rollout_row, wrap_at),
+    INT(29, rollout_row, is_forced),
+    INT(30, rollout_row, keeps_turn),
+    INT(31, rollout_row, absent_until_ms),
+    INT(32, rollout_row, knows_next_time),
+    INT(33, rollout_row, begun),
+    INT(34, rollout_row, suspects),
+    INT(35, rollout_row, skipped_for),
+    INT(36, rollout_row, attempt),
+    INT(37, rollout_row, failures),
+    INT(38, rollout_row, takeovers),
+    INT(39, rollout_row, retry_ms),
+    INT(40, rollout_row, sweep),
+    INT(41, rollout_row, wants_place),
+    INT(42, rollout_row, started_ms),
+    INT(43, rollout_row, packing),
+    INT(44, rollout_row, kept_rows),
+    INT(45, rollout_row, kept_bytes),
+    INT(46, rollout_row, is_deleted),
+    INT(47, rollout_row, has_failed),
+    ID(48, rollout_row, failed_of),
+    ID(49, rollout_row, suspects_of),
+};
+static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
+static const struct member_field job_fields[] = {
+    INT(1, fleet_job, places),   INT(2, fleet_job, open_runs), ID(3, fleet_job, stopped),
+    ID(4, fleet_job, newest[0]), ID(5, fleet_job, newest[1]),  ID(6, fleet_job, newest[2]),
+};
+static const struct member_field group_fields[] = {
+    INT(1, output_group, status),       INT(2, output_group, exit_code),    INT(3, output_group, status_code),
+    BYTES(4, output_group, error),      BYTES(5, output_group, head),       BYTES(6, output_group, tail),
+    INT(7, output_group, output_bytes), INT(8, output_group, is_truncated),
+};
+
+const char *host_status_name(unsigned status)
+{
+    return status == HOST_STATUS_UNKNOWN ? "unknown" : run_status_name((enum run_status)status);
+}
+
+bool host_status_is_failure(unsigned status)
+{
+    return status == HOST_STATUS_UNKNOWN || run_status_is_failure((enum run_status)status);
+}
+
+/* --- host runs: there are many, so they have a fixed layout --- */
+
+unsigned host_run_status(const struct host_run *run)
+{
+    if (run->phase == HOST_UNKNOWN)
+        return HOST_STATUS_UNKNOWN;
+    return run->phase == HOST_ENDED ? run->outcome : run->phase == HOST_RUNNING ? RUN_RUNNING : RUN_PENDING;
+}
+
+bool host_run_is_sent(const struct host_run *run)
+{
+    return run->phase >= HOST_ASSIGNED && run->phase <= HOST_UNKNOWN;
+}
+
+void host_run_encode(const struct host_run *run, struct buffer *out)
+{
+    put_u8(out, ROW_FORMAT);
+    put_u8(out, (uint8_t)run->phase);
+    put_u8(out, (uint8_t)run->outcome);
+    put_u8(out, (uint8_t)run->reason);
+    put_u8(out, (uint8_t)run->cancel);
+    put_u8(out, (uint8_t)(run->is_movable | run->is_unanswered << 1 | run->is_admitted << 2 | run->has_begun << 3 |
+                          run->has_place << 4 | run->is_suspect << 5 | run->is_overdue << 6));
+    put_u16(out, (uint16_t)run->attempt);
+    put_u16(out, (uint16_t)run->failures);
+    put_i64(out, run->started_ms);
+    put_i64(out, run->completed_ms);
+    put_i64(out, run->duration_ms);
+    put_u32(out, (uint32_t)run->exit_code);
+    put_u32(out, (uint32_t)run->status_code);
+    put_u32(out, run->group);
+    put_string(out, run->name);
+    put_string(out, run->node);
+    put_string(out, run->error);
+    if (run->phase == HOST_ENDED)
+        return;
+    put_i64(out, run->latest_start_ms);
+    put_i64(out, run->timer_ms);
+    put_id(out, &run->incarnation);
+}
+
+static void take_flags(struct reader *r, struct host_run *run)
+{
+    const uint8_t flags = take_enum(r, 128);
+    run->is_movable = flags & 1;
+    run->is_unanswered = flags & 2;
+    run->is_admitted = flags & 4;
+    run->has_begun = flags & 8;
+    run->has_place = flags & 16;
+    run->is_suspect = flags & 32;
+    run->is_overdue = flags & 64;
+}
+
+enum status host_run_decode(const struct id *execution, uint32_t host, struct bytes row, struct host_run *ret,
+                            struct error *err)
+{
+    struct reader r = reader_of(row.data, row.size);
+    enum status status = row_open(&r, "host_runs", err);
+    if (status)
+        return status;
+    struct host_run run = {.execution = *execution, .host = host};
+    run.phase = (enum host_phase)take_enum(&r, HOST_ENDED + 1);
+    run.outcome = (enum run_status)take_enum(&r, RUN_STATUS_COUNT);
+    run.reason = (enum reason)take_enum(&r, REASON_COUNT);
+    run.cancel = (enum reason)take_enum(&r, REASON_COUNT);
+    take_flags(&r, &run);
+    run.attempt = take_u16(&r);
+    run.failures = take_u16(&r);
+    run.started_ms = take_i64(&r);
+    run.completed_ms = take_i64(&r);
+    run.duration_ms = take_i64(&r);
+    run.exit_code = (int32_t)take_u32(&r);
+    run.status_code = (int32_t)take_u32(&r);
+    run.group = take_u32(&r);
+    take_string(&r, run.name, sizeof run.name);
+    take_string(&r, run.node, sizeof run.node);
+    take_string(&r, run.error, sizeof run.error);
+    if (run.phase != HOST_ENDED) {
+        run.latest_start_ms = take_i64(&r);
+        run.timer_ms = take_i64(&r);
+        run.incarnation = take_id(&r);
+    }
+    r.failed |= run.phase < HOST_DELAYED;
+    status = row_close(&r, "host_runs", err);
+    if (!status)
+        *ret = run;
+    return status;
+}
+
+void put_packed_range(struct buffer *out, const struct packed_range *range)
+{
+    put_u32(out, range->first);
+    put_u16(out, range->count);
+    put_u8(out, range->outcome);
+    put_u8(out, range->reason);
+    put_u8(out, range->group);
+}
+
+struct packed_range take_packed_range(struct reader *r)
+{
+    struct packed_range range = {.first = take_u32(r)};
+    range.count = take_u16(r);
+    range.outcome = take_enum(r, RUN_STATUS_COUNT);
+    range.reason = take_enum(r, REASON_COUNT);
+    range.group = take_u8(r);
+    return range;
+}
+
+/* --- other rows --- */
+
+enum status number_row_decode(struct bytes row, uint32_t *ret, struct error *err)
+{
+    struct reader r = reader_of(row.data, row.size);
+    enum status status = row_open(&r, "an index of hosts", err);
+    *ret = take_u32(&r);
+    return status ? status : row_close(&r, "an index of hosts", err);
+}
+
+int64_t rollout_total(const struct rollout_row *row)
+{
+    int64_t total = 0;
+    for (unsigned status = 0; status < HOST_STATUS_COUNT; status++)
+        total += row->counts[status];
+    return total;
+}
+
+int64_t rollout_failed(const struct rollout_row *row)
+{
+    return row->counts[RUN_FAILED] + row->counts[RUN_TIMEOUT] + row->counts[RUN_LOST] +
+           row->counts[HOST_STATUS_UNKNOWN];
+}
+
+static bool is_reason(int64_t number)
+{
+    return number >= 0 && number < REASON_COUNT;
+}
+
+void rollout_row_encode(const struct rollout_row *row, struct buffer *out)
+{
+    put_fields_row(out, row, rollout_fields, COUNT(rollout_fields));
+}
+
+enum status rollout_row_decode(struct bytes row, struct rollout_row *ret, struct error *err)
+{
+    struct rollout_row read = {.serial = 0};
+    enum status status = take_fields_row(row, "rollouts", &read, rollout_fields, COUNT(rollout_fields), err);
+    if (!status &&
+        (read.serial <= 0 || !is_reason(read.stop) || !is_reason(read.cancel) || !is_reason(read.skipped_for)))
+        return error_set(err, STATUS_CORRUPT, "a row of rollouts holds an impossible value");
+    if (!status)
+        *ret = read;
+    return status;
+}
+
+void fleet_job_encode(const struct fleet_job *job, struct buffer *out)
+{
+    put_fields_row(out, job, job_fields, COUNT(job_fields));
+}
+
+enum status fleet_job_decode(struct bytes row, struct fleet_job *ret, struct error *err)
+{
+    struct fleet_job read = {.places = 0};
+    enum status status = take_fields_row(row, "fleet", &read, job_fields, COUNT(job_fields), err);
+    if (!status)
+        *ret = read;
+    return status;
+}
+
+void output_group_encode(const struct output_group *group, struct buffer *out)
+{
+    put_fields_row(out, group, group_fields, COUNT(group_fields));
+}
+
+enum status output_group_decode(struct bytes row, struct output_group *ret, struct error *err)
+{
+    struct output_group read = {.count = 0};
+    enum status status = take_fields_row(row, "rollouts", &read, group_fields, COUNT(group_fields), err);
+    if (!status && (read.status < 0 || read.status >= RUN_STATUS_COUNT))
+        return error_set(err, STATUS_CORRUPT, "a row of rollouts holds an impossible value");
+    if (!status)
+        *ret = read;
+    return status;
+}
