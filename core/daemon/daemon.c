@@ -35,12 +35,13 @@
 #include "daemon/zone_watch.h"
 #include "http/http.h"
 #include "execute/crash_notes.h"
+#include "hub/node.h"
 #include "run/run.h"
 #include "scheduler/scheduler.h"
 #include "state/level.h"
 #include "trace/trace.h"
 
-enum { WARN_INSECURE_MS = 60 * 60 * 1000, DRILL_LOOK_MS = 20 };
+enum { WARN_INSECURE_MS = 60 * 60 * 1000, DRILL_LOOK_MS = 20, LOCAL_AGENTS_MAX = 64 };
 
 /* The parts start in the order of these members and stop in reverse order. */
 struct node {
@@ -59,6 +60,7 @@ struct node {
     struct shutdown_handover handover;
     struct trace *trace; /* NULL: tracing.otlp_endpoint is not set */
     struct runner *runner;
+    struct hub *hub;
     struct api *api;
     struct http_server *server;
     uv_signal_t terminate, interrupt, hangup;
@@ -131,6 +133,7 @@ static void begin_stopping(struct node *node)
     cluster_status_get(node->cluster, &cluster);
     node->leader.holds_slots = cluster.member_count <= 1;
     api_drain(node->api);
+    hub_stop(node->hub);
     runner_drain(node->runner, node->config->server.shutdown_timeout_ms, on_withdrawn, on_drained, node);
 }
 
@@ -274,6 +277,7 @@ static void reload_secret_keys(const struct node *node)
         LOG_INFO("keys of secret variables reloaded");
     if (node->scheduler != NULL)
         scheduler_keys_changed(node->scheduler);
+    hub_keys_changed(node->hub);
     warn_of_open_secret_keys(path);
 }
 
@@ -488,14 +492,26 @@ static void raise_file_limit(void)
     (void)setrlimit(RLIMIT_NOFILE, &limit); /* on failure the limit stays, and the node accepts fewer connections */
 }
 
-/* Reserves a quarter of the descriptors for runs, stores and node links. */
+/* Agents get at most half of the descriptors; on the Unix socket alone, a few. */
+static uint32_t agents_at_most(const struct config *config)
+{
+    struct rlimit limit;
+    uint32_t wanted = config->agents.max_connections;
+    if (config->agents.address == NULL)
+        return config->agents.socket == NULL ? 0 : wanted < LOCAL_AGENTS_MAX ? wanted : LOCAL_AGENTS_MAX;
+    return getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur / 2 >= wanted ? wanted
+                                                                                 : (uint32_t)(limit.rlim_cur / 2);
+}
+
+/* Reserves a quarter of the descriptors for runs, stores and node links, and the share of the agents. */
 static uint32_t connections_at_most(const struct config *config)
 {
     struct rlimit limit;
     uint32_t wanted = config->server.max_connections;
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur - limit.rlim_cur / 4 >= wanted)
+    uint32_t agents = config->agents.address != NULL ? agents_at_most(config) : 0;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur - limit.rlim_cur / 4 - agents >= wanted)
         return wanted;
-    uint32_t allowed = (uint32_t)(limit.rlim_cur - limit.rlim_cur / 4);
+    uint32_t allowed = (uint32_t)(limit.rlim_cur - limit.rlim_cur / 4 - agents);
     LOG_WARN("fewer HTTP connections than server.http.max_connections", LOG_U64("connections", allowed),
              LOG_U64("wanted", wanted),
              LOG_HINT("raise the limit of open files (ulimit -n, or LimitNOFILE= of the service)"));
@@ -697,6 +713,29 @@ static enum status open_runner(struct node *node, struct error *err)
     return status;
 }
 
+static enum status open_hub(struct node *node, struct error *err)
+{
+    const struct config *config = node->config;
+    const struct hub_config hub = {
+        .loop = &node->loop,
+        .clock = node->clock,
+        .cluster = node->cluster,
+        .runner = node->runner,
+        .keys = node->keys,
+        .address = config->agents.address,
+        .socket = config->agents.socket,
+        .public_addresses = (const char *const *)config->agents.public_addresses,
+        .public_address_count = config->agents.public_address_count,
+        .raft_advertise = config->cluster_raft.advertise,
+        .max_connections = agents_at_most(config),
+        .replicated_output_bytes = config->output.replicated_bytes,
+    };
+    if (hub.address != NULL && hub.max_connections < config->agents.max_connections)
+        LOG_WARN("fewer agents than agents.max_connections", LOG_U64("connections", hub.max_connections),
+                 LOG_HINT("raise the limit of open files (ulimit -n, or LimitNOFILE= of the service)"));
+    return hub_new(&hub, &node->hub, err);
+}
+
 static enum status read_output(void *arg, const struct output_range *range, struct buffer *out, uint64_t *ret_total,
                                bool *ret_is_complete, struct error *err)
 {
@@ -721,6 +760,7 @@ static enum status open_server(struct node *node, struct error *err)
         .cluster = node->cluster,
         .scheduler = node->scheduler,
         .runner = node->runner,
+        .hub = node->hub,
         .trace = node->trace,
         .keys = node->keys,
         .started_ms = node->clock->wall_ms(node->clock->arg),
@@ -806,6 +846,8 @@ static enum status open_beside_scheduler(struct node *node, struct error *err)
     if (status == STATUS_OK)
         status = open_runner(node, err);
     if (status == STATUS_OK)
+        status = open_hub(node, err);
+    if (status == STATUS_OK)
         status = open_server(node, err);
     enum status loaded = scheduler_loading_wait(&node->scheduler_loading, &not_loaded);
     if (status != STATUS_OK || loaded == STATUS_OK)
@@ -823,13 +865,15 @@ static enum status start(struct node *node, struct error *err)
         status = open_beside_scheduler(node, err);
     starting_end(&node->starting);
     if (status == STATUS_OK)
+        status = hub_listen(node->hub, err);
+    if (status == STATUS_OK)
         status = listen_all(node, err);
     if (status == STATUS_OK)
         status = start_signals(node, err);
     if (status != STATUS_OK)
         return status;
     node->leader.api = node->api;
-    cluster_attach(node->cluster, leader_ops(&node->leader), runner_ops(node->runner));
+    cluster_attach(node->cluster, leader_ops(&node->leader), hub_runner_ops(node->hub));
     cluster_attach_output(node->cluster, read_output, node->runner);
     cluster_attach_passed(node->cluster, api_passed, node->api);
     shutdown_handover_init(&node->handover, &node->loop, node->cluster);
@@ -853,6 +897,7 @@ static enum status release(struct node *node, struct error *err)
     backup_executor_free();
     trace_free(node->trace);
     cluster_free(node->cluster);
+    hub_free(node->hub);
     scheduler_free(node->scheduler);
     if (node->end.why == DAEMON_BEGINS_ANEW)
         status = cluster_move_aside(&node->cluster_config, node->aside, err);

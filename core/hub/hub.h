@@ -21,6 +21,10 @@ void hub_addresses(const struct hub *hub, char out[LINK_ADDRESSES_SIZE]);
 must_use enum status hub_token_new(const struct hub *hub, char ret_text[LINK_TOKEN_TEXT_SIZE],
                                    uint8_t ret_digest[LINK_DIGEST_SIZE], struct error *err);
 
+/* The id under which a node has the output of this host in that run: for runner_output and cluster_ask_output. It is on
+ * disk, and keeps the time of the run's id. Any thread. */
+struct id host_output_id(const struct id *run, uint32_t host);
+
 struct hub_stats {
     bool is_listening;
     uint32_t connections, connections_max;

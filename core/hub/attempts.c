@@ -1,0 +1,211 @@
+/* Compares the attempts of an agent with the state, and sends assignments and cancels. */
+#include <stdlib.h>
+
+#include "execute/assignment.h"
+#include "hub/hub_internal.h"
+
+enum {
+    WALKED_MAX = 4 * LINK_OPEN_MAX, /* open host runs of one host, with those that wait */
+    LEASE_USEFUL_MS = 1500,         /* that a new attempt must have besides its grace period */
+    SMALL_ASSIGNMENT = 4096,        /* bytes; it is sent also while slow readers use up CHANNELS_UNSENT_MAX */
+};
+
+static bool is_same(const struct link_attempt *a, const struct link_attempt *b)
+{
+    return a->number == b->number && id_compare(&a->run, &b->run) == 0;
+}
+
+struct held *held_find(const struct agent *agent, const struct link_attempt *id)
+{
+    for (struct hub_place *place = agent->attempts.first; place != NULL; place = place->next)
+        if (is_same(&OWNER_OF(place, held, of_agent)->id, id))
+            return OWNER_OF(place, held, of_agent);
+    return NULL;
+}
+
+struct held *held_add(struct agent *agent, const struct link_attempt *id)
+{
+    struct held *held = held_find(agent, id);
+    if (held != NULL || agent->attempts.count >= LINK_OPEN_MAX || (held = malloc(sizeof *held)) == NULL)
+        return held;
+    *held = (struct held){.agent = agent, .id = *id, .is_stale = true};
+    hub_queue_add(&agent->attempts, &held->of_agent);
+    return held;
+}
+
+void held_free(struct hub *hub, struct held *held)
+{
+    reports_drop_output(hub, held);
+    hub->stats.attempts -= held->is_known;
+    hub_queue_leave(&held->of_agent);
+    hub_queue_leave(&held->place);
+    free(held->texts);
+    free(held);
+}
+
+void attempts_changed(struct hub *hub, const struct state_change *change)
+{
+    struct agent *agent = map_get(&hub->by_serial, &change->host, sizeof change->host);
+    if (agent == NULL || agent->stage != AGENT_SERVED)
+        return;
+    for (struct hub_place *place = agent->attempts.first; place != NULL; place = place->next) {
+        struct held *held = OWNER_OF(place, held, of_agent);
+        held->is_stale |= id_compare(&held->id.run, &change->execution) == 0;
+    }
+    if (change->host_phase != HOST_ENDED &&
+        held_add(agent, &(struct link_attempt){change->execution, (uint32_t)change->count}) == NULL)
+        agent->needs_walk = true;
+    agent_wake(hub, agent);
+}
+
+/* --- assignments --- */
+
+void attempts_forget_assignment(struct hub *hub)
+{
+    struct buffer *bytes = &hub->assignment.bytes;
+    if (bytes->size > 0)
+        explicit_bzero(bytes->data, bytes->size);
+    buffer_deinit(bytes);
+    hub->assignment = (struct cached_assignment){0};
+}
+
+static enum status load_assignment(struct hub *hub, const struct link_attempt *id, struct error *err)
+{
+    struct cached_assignment *cached = &hub->assignment;
+    struct rollout_row rollout;
+    struct open_run run;
+    struct run_assignment assignment;
+    struct buffer memory;
+    if (cached->bytes.size > 0 && is_same(&cached->id, id))
+        return STATUS_OK;
+    attempts_forget_assignment(hub);
+    enum status status = state_get_rollout(&hub->view, &id->run, &rollout, err);
+    if (status == STATUS_OK)
+        status = state_get_open(&hub->view, &id->run, &run, err);
+    if (status != STATUS_OK)
+        return status == STATUS_NOT_FOUND ? STATUS_STALE : status;
+    status = runner_assignment(hub->config.runner, &run, id->number, &assignment, &memory, err);
+    if (status == STATUS_OK) {
+        assignment.is_on_all = rollout.is_all != 0;
+        buffer_init(&cached->bytes, RUN_ASSIGNMENT_MAX);
+        run_assignment_encode(&assignment, &cached->bytes);
+        cached->lease_grace_ms = assignment.lease_grace_ms;
+        if (cached->bytes.failed == STATUS_OK)
+            cached->id = *id;
+        else
+            status = error_set(err, cached->bytes.failed, "the job and its variables are too large for an agent");
+        runner_assignment_release(&memory);
+    }
+    return status;
+}
+
+/* False: not now. */
+static bool assign(struct hub *hub, struct held *held, const struct host_run *run, int64_t start_within_ms)
+{
+    struct agent *agent = held->agent;
+    struct error err = {.message = ""};
+    int64_t lease_ms = agent_lease_ms(hub, agent), age_ms = hub->now_ms - agent->heard_ms;
+    if (lease_ms == 0 || channel_is_congested(agent->channel))
+        return false;
+    enum status status = load_assignment(hub, &held->id, &err);
+    if (status == STATUS_BUSY || status == STATUS_NO_MEMORY)
+        return false;
+    if (status != STATUS_OK) {
+        reports_make(hub, held, RUN_FAILED, status == STATUS_STALE ? NULL : err.message);
+        return true;
+    }
+    struct link_assign message = {.attempt = held->id,
+                                  .latest_start_boot_ms = agent->beat.now_boot_ms + age_ms + start_within_ms,
+                                  .lease_boot_ms = run->is_movable ? agent->beat.now_boot_ms + lease_ms : 0,
+                                  .assignment = buffer_bytes(&hub->assignment.bytes)};
+    if ((run->is_movable && lease_ms - age_ms < hub->assignment.lease_grace_ms + LEASE_USEFUL_MS) ||
+        (hub->channels.unsent > CHANNELS_UNSENT_MAX && message.assignment.size > SMALL_ASSIGNMENT))
+        return false;
+    agent_send(hub, agent, LINK_ASSIGN, &message);
+    held->is_known = true;
+    hub->stats.attempts++;
+    hub->stats.assignments++;
+    return true;
+}
+
+/* The state has sent the attempt, and the agent's journal lacks it. False: look again later. */
+static bool supply(struct hub *hub, struct held *held, const struct host_run *run)
+{
+    const struct agent *agent = held->agent;
+    int64_t start_within_ms = run->latest_start_ms - cluster_now_ms(hub->config.cluster);
+    if (id_compare(&run->incarnation, &agent->incarnation) != 0 || run->phase == HOST_RUNNING) {
+        bool is_same_boot = memcmp(&run->incarnation, &agent->incarnation, HUB_INCARNATION_BOOT_SIZE) == 0;
+        if (run->is_movable && is_same_boot && hub->now_ms - agent->opened_ms < LINK_SILENCE_MS)
+            return false; /* its supervisor may live until the lease ends */
+        reports_make(hub, held, RUN_LOST, "the host has restarted or lost its journal; the command may have run");
+    } else if (run->phase == HOST_ASSIGNED && run->cancel == REASON_NONE && start_within_ms > 0) {
+        return assign(hub, held, run, start_within_ms);
+    } else {
+        reports_make(hub, held, RUN_PENDING, NULL);
+    }
+    return true;
+}
+
+static void cancel(struct hub *hub, struct held *held, enum reason reason)
+{
+    if (held->is_known && !held->is_cancelled && held->stage == HELD_OPEN)
+        agent_send(hub, held->agent, LINK_CANCEL, &(struct link_cancel){held->id, reason});
+    held->is_cancelled = true;
+}
+
+/* False: the state does not want the attempt from this host. */
+static bool compare(struct hub *hub, struct held *held)
+{
+    struct host_run run;
+    struct error ignored; /* it stays stale */
+    enum status status = state_get_host_run(&hub->view, &held->id.run, held->agent->serial, &run, &ignored);
+    if (status != STATUS_OK)
+        return status != STATUS_NOT_FOUND;
+    bool is_sent = host_run_is_sent(&run);
+    if (run.attempt != held->id.number || !(is_sent || (run.is_unanswered && held->is_known)))
+        return false;
+    held->is_granted = true;
+    held->is_stale = held->stage == HELD_OPEN && !held->is_known && !supply(hub, held, &run);
+    if (held->is_known && run.cancel != REASON_NONE)
+        cancel(hub, held, run.cancel);
+    else if (!is_sent && run.is_movable)
+        cancel(hub, held, REASON_NODE_LOSS);
+    return true;
+}
+
+static void walk(struct hub *hub, struct agent *agent)
+{
+    struct open_host_cursor cursor = {0};
+    struct host_run run;
+    struct error ignored; /* it walks again within a second */
+    enum status status = STATUS_OK;
+    for (int i = 0; i < WALKED_MAX && status == STATUS_OK; i++) {
+        status = state_next_open_host_run(&hub->view, agent->serial, &cursor, &run, &ignored);
+        if (status == STATUS_OK && host_run_is_sent(&run) &&
+            held_add(agent, &(struct link_attempt){run.execution, run.attempt}) == NULL)
+            return;
+    }
+    agent->needs_walk = status != STATUS_NOT_FOUND && status != STATUS_OK;
+}
+
+void attempts_work(struct hub *hub, struct agent *agent)
+{
+    if (agent->needs_walk && agent->attempts.count < LINK_OPEN_MAX)
+        walk(hub, agent);
+    agent->has_waiting = false;
+    for (struct hub_place *place = agent->attempts.first, *next; place != NULL; place = next) {
+        struct held *held = OWNER_OF(place, held, of_agent);
+        next = place->next;
+        if (held->is_stale && !compare(hub, held)) {
+            held->is_stale = held->is_granted = false;
+            cancel(hub, held, REASON_NODE_LOSS);
+            if (held->stage == HELD_OPEN || held->stage == HELD_DONE) { /* the others get their ACK first */
+                held_free(hub, held);
+                continue;
+            }
+        }
+        if (held->stage == HELD_FETCHING)
+            reports_store(hub, held);
+        agent->has_waiting |= held->is_stale || held->stage == HELD_FETCHING;
+    }
+}

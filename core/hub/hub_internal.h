@@ -1,0 +1,194 @@
+/* Shared by the files of this module. Loop thread; times are monotonic unless their name says otherwise. */
+#ifndef CHRONOS_HUB_HUB_INTERNAL_H
+#define CHRONOS_HUB_HUB_INTERNAL_H
+
+#include "base/map.h"
+#include "hub/channel.h"
+#include "hub/node.h"
+#include "state/hosts/read.h"
+
+enum {
+    HUB_TICK_MS = 250,
+    HUB_LEADERLESS_MS = 5000, /* then the node sends its agents elsewhere */
+    HUB_STRANGERS_MAX = 1024, /* links whose key the state does not know yet */
+    /* Log entries that one host can cause by hellos and facts: a burst, then one in so many ms. */
+    HUB_CHANGES_BURST = 20,
+    HUB_CHANGE_EVERY_MS = 2000,
+    HUB_INCARNATION_BOOT_SIZE = 8, /* an incarnation begins with a digest of the boot id alone */
+};
+
+enum agent_stage {
+    AGENT_NEW,        /* its JOIN or HELLO is to be judged */
+    AGENT_CONFIRMING, /* that has failed; it is judged again when this node's state is current */
+    AGENT_JOINING,    /* the join is proposed */
+    AGENT_JOINED,     /* its HELLO may follow */
+    AGENT_ANNOUNCING, /* `up` is proposed */
+    AGENT_SERVED,
+    AGENT_GONE, /* without a channel; it stays until its host is lost, or has another link */
+};
+
+/* One link of an agent. */
+struct agent {
+    struct hub_place all, place; /* `place`: in a lane */
+    struct hub_place due;        /* agent_work has something to do */
+    struct channel *channel;     /* NULL: GONE */
+    enum agent_stage stage;
+    uint32_t serial; /* of its host; 0: not known yet */
+    int64_t number;  /* `link` in the host's row */
+    int64_t opened_ms, heard_ms;
+    int64_t changes_ms; /* see agent_may_change */
+    struct link_beat beat;
+    struct hub_queue attempts;
+    uint32_t welcome_version;
+    bool is_join, is_confirmed; /* of the JOIN or HELLO that is being judged */
+    bool is_up;                 /* the state has had its number */
+    bool is_new_facts;
+    bool needs_walk;  /* the state may have attempts that `attempts` lacks */
+    bool has_waiting; /* attempts that are to be looked at again within a second */
+    bool is_storing;  /* the output of one attempt */
+    uint32_t outputs; /* open in the runner */
+    uint32_t level;
+    struct id incarnation;
+    struct host_join identity;
+    struct link_facts facts;
+};
+
+enum attempt_stage {
+    HELD_OPEN,
+    HELD_FETCHING, /* it has a result, and its output is missing or not stored */
+    HELD_STORING,
+    HELD_REPORTING, /* its result is in the lane */
+    HELD_DONE,
+};
+
+/* An attempt that the agent has, or is to get. */
+struct held {
+    struct hub_place of_agent, place; /* `place`: in the lane of reports */
+    struct agent *agent;
+    struct link_attempt id;
+    enum attempt_stage stage;
+    bool is_stale;   /* it must be compared with the state */
+    bool is_known;   /* the agent has it */
+    bool is_granted; /* the state says that it is this host's */
+    bool is_started; /* this link has reported it, so the state knows where its output is */
+    bool is_cancelled;
+    bool has_output, is_output_broken; /* has_output: open in the runner, or stored */
+    uint64_t output_size, stream_size;
+    int64_t progress_ms; /* while FETCHING */
+    struct run_report report;
+    char *texts; /* of `report` */
+};
+
+/* Work that goes to the leader in batches, one at a time: the busier the cluster, the larger the batch. */
+enum lane_kind { LANE_READ, LANE_JOIN, LANE_PRESENCE, LANE_REPORT, LANE_SETUP, LANE_COUNT };
+struct lane {
+    struct hub_queue waiting, sent;
+    enum { LANE_IDLE, LANE_SENT, LANE_ANSWERED } stage;
+    bool has_failed, is_void; /* is_void: apply has refused all of it */
+    uint64_t index;           /* this node must have applied it before the batch is settled */
+    int64_t retry_ms;
+};
+
+/* The encoded assignment that was sent last, kept for one step of work. */
+struct cached_assignment {
+    struct link_attempt id;
+    struct buffer bytes;
+    int64_t lease_grace_ms;
+};
+
+struct hub {
+    struct hub_config config;
+    struct runner_ops runner;
+    uv_async_t wakeup;
+    uv_idle_t work;
+    uv_timer_t tick;
+    uv_poll_t poll;
+    struct acceptor *acceptor; /* NULL: it does not listen */
+    int listeners[ACCEPTOR_LISTENERS_MAX];
+    struct channels channels;
+    bool is_stopped;
+
+    struct hub_queue agents, due;
+    struct map by_number, by_serial; /* by_serial: the newest link of each host */
+    uint32_t strangers, links;       /* CONFIRMING; ANNOUNCING or SERVED */
+    uint64_t applied_index;          /* up to which the hub has seen the changes */
+    struct lane lanes[LANE_COUNT];
+    struct cached_assignment assignment;
+    struct state_view view; /* open during a step of work */
+    int64_t now_ms, ticked_ms;
+    int64_t led_ms;         /* when this node last had a leader */
+    int64_t judges_from_ms; /* after a stall of this node, unread beats may wait */
+    int64_t lease_until_ms; /* of this node; 0: none */
+
+    /* setup.c */
+    struct hub_place setup; /* in its lane: the state may lack something */
+    bool is_setup_stale, has_complained;
+    int64_t context_version;                /* of the key that the acceptor has; 0: none */
+    char own_addresses[HOST_ADDRESSES_MAX]; /* with commas */
+    struct link_welcome welcome;
+    uint32_t welcome_version;
+
+    struct hub_stats stats;
+    int64_t refusal_logged_ms;
+};
+
+/* hub.c */
+void hub_wake(struct hub *hub);              /* a step of work follows in the next turn */
+uint64_t hub_session(const struct hub *hub); /* 0: not announced */
+/* Why this node serves no agent now; 0: it does. */
+enum link_refusal_code hub_obstacle(struct hub *hub, int64_t leaderless_ms, const char **ret_text);
+
+/* agents.c */
+void agent_received(void *hub, struct channel *channel, const struct link_message *message);
+void agent_closed(void *hub, struct channel *channel);
+void agent_drained(void *hub, struct channel *channel);
+void agent_set_stage(struct hub *hub, struct agent *agent, enum agent_stage stage);
+void agent_send(struct hub *hub, struct agent *agent, enum link_type type, const void *body);
+void agent_send_welcome(struct hub *hub, struct agent *agent, enum link_type type);
+/* Ends the link. The agent is GONE afterwards, and stays valid until the next tick. */
+void agent_refuse(struct hub *hub, struct agent *agent, enum link_refusal_code code, const char *text);
+void agent_wake(struct hub *hub, struct agent *agent);
+void agent_work(struct hub *hub, struct agent *agent);
+bool agent_may_change(const struct hub *hub, struct agent *agent);        /* counts the change */
+int64_t agent_lease_ms(const struct hub *hub, const struct agent *agent); /* after its last beat; 0: none */
+void agent_follow_row(struct hub *hub, struct agent *agent, const struct host_row *row); /* NULL: it is removed */
+void agents_host_changed(struct hub *hub, uint32_t serial, struct bytes row);
+void agents_refuse_all(struct hub *hub, enum link_refusal_code code, const char *text);
+void agents_tick(struct hub *hub);
+void agent_free(struct hub *hub, struct agent *agent);
+
+/* admission.c */
+void admission_begin(struct hub *hub, struct agent *agent, const struct link_message *message);
+void admission_judge(struct hub *hub, struct agent *agent);
+
+/* attempts.c */
+struct held *held_find(const struct agent *agent, const struct link_attempt *id);
+struct held *held_add(struct agent *agent, const struct link_attempt *id); /* finds it, too; NULL: too many */
+void held_free(struct hub *hub, struct held *held);
+void attempts_changed(struct hub *hub, const struct state_change *change);
+void attempts_work(struct hub *hub, struct agent *agent);
+void attempts_forget_assignment(struct hub *hub);
+
+/* reports.c */
+void reports_take_output(struct hub *hub, struct agent *agent, const struct link_output *output);
+void reports_take(struct hub *hub, struct agent *agent, const struct link_report *message);
+/* Reports for the agent, which does not have the attempt. `error` NULL: RELEASED. */
+void reports_make(struct hub *hub, struct held *held, enum run_status outcome, const char *error);
+void reports_store(struct hub *hub, struct held *held); /* a FETCHING one goes on if it can */
+void reports_drop_output(struct hub *hub, struct held *held);
+void reports_encode(struct hub *hub, struct lane *lane, struct buffer *out);
+void reports_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+
+/* lanes.c */
+void lane_add(struct hub *hub, enum lane_kind kind, struct hub_place *place);
+struct hub_place *lane_take(struct lane *lane); /* moves the next one to `sent`; NULL: the batch is complete */
+void lanes_settle(struct hub *hub);
+void lanes_send(struct hub *hub);
+bool lanes_are_idle(const struct hub *hub);
+
+/* setup.c */
+void setup_read(struct hub *hub);
+void setup_encode(struct hub *hub, struct lane *lane, struct buffer *out);
+void setup_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+
+#endif
