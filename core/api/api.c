@@ -39,6 +39,7 @@ void api_changes(void *arg, const struct state_changes *changes, struct state_po
         monitoring_check_callers(api);
     sessions_end_refused(api);
     monitoring_changes(api, changes);
+    followers_changes(api->followers, changes);
     operations_retry(api);
 }
 

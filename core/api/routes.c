@@ -18,6 +18,10 @@ static const struct route *const tables[] = {
     executor_routes,
     executor_try_routes,
     quarantine_routes,
+    /* hosts/ */
+    host_routes,
+    host_token_routes,
+    host_run_routes,
     /* jobs/ */
     ping_routes,
     job_list_routes,

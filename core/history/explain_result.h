@@ -38,6 +38,7 @@ struct explain_query {
     struct zone_loader zones;
     char job[JOB_NAME_MAX + 1];
     char at[EXPLAIN_AT_SIZE]; /* a time with an offset, or a local one of the job's zone; without seconds: the minute */
+    char host[HOST_NAME_BYTES_MAX + 1]; /* "": the answers are about the whole run */
     int64_t now_ms;
 };
 

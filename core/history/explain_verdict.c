@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "history/host_runs.h"
 #include "history/quarantine.h"
 #include "base/clock.h"
 #include "base/codec.h"
@@ -105,7 +106,10 @@ static enum status say_restore_of_run(const struct explain_context *e, const cJS
 /* "It ran on chronos-1 and failed: the process exited with code 3" */
 static void say_end(struct verdict *verdict, const struct found_run *run, const cJSON *execution)
 {
-    const char *node = text_of(execution, "node_id"), *error = text_of(execution, "error");
+    const char *error = text_of(execution, "error");
+    const char *node = cJSON_HasObjectItem(execution, "hosts")
+                           ? "its hosts"
+                           : text_of(execution, cJSON_HasObjectItem(execution, "host") ? "host" : "node_id");
     const char *end = run->status == RUN_SUCCESS     ? "succeeded"
                       : run->status == RUN_FAILED    ? "failed"
                       : run->status == RUN_TIMEOUT   ? "took too long"
@@ -136,7 +140,53 @@ static enum status say_team(const struct explain_context *e, enum reason reason,
     return status;
 }
 
-enum status explain_run(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
+/* "Hosts: 497 success, 3 skipped." */
+static void say_hosts(struct verdict *verdict, const cJSON *hosts)
+{
+    const char *separator = " Hosts: ";
+    for (int i = 0; i < HOST_CLASS_COUNT; i++) {
+        const cJSON *count = cJSON_GetObjectItemCaseSensitive(hosts, host_class_names[i]);
+        if (!cJSON_IsNumber(count) || count->valueint == 0)
+            continue;
+        buffer_appendf(&verdict->detail, "%s%d %s", separator, count->valueint, host_class_names[i]);
+        separator = ", ";
+    }
+    if (separator[0] == ',')
+        buffer_append_char(&verdict->detail, '.');
+}
+
+/* NOT_FOUND: the run has no hosts, so its own status says why. */
+static enum status explain_host(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
+{
+    struct rollout_row rollout;
+    struct host_run own;
+    enum status status = state_get_rollout(e->timetable.view, &run->execution, &rollout, e->err);
+    if (status != STATUS_OK || rollout.stage != ROLLOUT_SELECTED || rollout_total(&rollout) == 0)
+        return status != STATUS_OK ? status : STATUS_NOT_FOUND;
+    status = host_run_find(e->timetable.view, &run->execution, e->host, &own, e->err);
+    if (status == STATUS_NOT_FOUND) {
+        verdict_judge(verdict, EXPLAIN_SKIPPED, reason_name(REASON_NO_HOST));
+        verdict_say(verdict,
+                    rollout.is_all ? "The run was not for %s: no such host matched the job at that time."
+                                   : "The run went to another host than %s.",
+                    e->host);
+        return STATUS_OK;
+    }
+    if (status != STATUS_OK)
+        return status;
+    const unsigned result = host_run_status(&own);
+    const bool has_run = result != RUN_SKIPPED && (result != RUN_CANCELLED || own.started_ms != 0);
+    verdict_say(verdict, "On %s the run has the status %s%s%s.", e->host, host_status_name(result),
+                own.error[0] != '\0' ? ": " : "", own.error);
+    judge_reason(verdict,
+                 result == RUN_PENDING ? EXPLAIN_WAITING
+                 : has_run             ? EXPLAIN_RAN
+                                       : EXPLAIN_SKIPPED,
+                 own.reason);
+    return STATUS_OK;
+}
+
+static enum status explain_whole(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
 {
     struct buffer text;
     cJSON *execution = NULL;
@@ -153,7 +203,8 @@ enum status explain_run(struct explain_context *e, const struct found_run *run, 
     if (run->status == RUN_PENDING) {
         judge_reason(verdict, EXPLAIN_WAITING, reason);
         if (reason == REASON_NONE)
-            verdict_say(verdict, "The run waits for its node to start it.");
+            verdict_say(verdict, "The run waits for its %s to start it.",
+                        e->timetable.spec.rules.hosts.size > 0 ? "host" : "node");
         if (reason == REASON_NO_NODE)
             quarantine_explain_executor(e->timetable.view, e->timetable.spec.executor, &verdict->detail);
     } else if (run->status == RUN_SKIPPED || !has_started) {
@@ -167,12 +218,19 @@ enum status explain_run(struct explain_context *e, const struct found_run *run, 
         if (reason != REASON_NONE)
             judge_reason(verdict, EXPLAIN_RAN, reason);
     }
+    say_hosts(verdict, cJSON_GetObjectItemCaseSensitive(execution, "hosts"));
     if (reason == REASON_RESTORED)
         status = say_restore_of_run(e, execution, verdict);
     if (reason_is_team(reason))
         status = say_team(e, reason, verdict);
     cJSON_Delete(execution);
     return status;
+}
+
+enum status explain_run(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
+{
+    const enum status status = e->host != NULL ? explain_host(e, run, verdict) : STATUS_NOT_FOUND;
+    return status == STATUS_NOT_FOUND ? explain_whole(e, run, verdict) : status;
 }
 
 /* --- slots without a run --- */

@@ -11,7 +11,13 @@
 #include "base/map.h"
 #include "state/state.h"
 
-enum event_topic { TOPIC_JOB = 1, TOPIC_RUN = 2, TOPIC_CLUSTER = 4, TOPIC_ALL = 7 };
+enum event_topic {
+    TOPIC_JOB = 1,
+    TOPIC_RUN = 2,
+    TOPIC_CLUSTER = 4,
+    TOPIC_ALL = 7,
+    TOPIC_HOST = 8 /* only on request */
+};
 
 /* Index of a log entry, and the number of the event within it, from 1. */
 struct event_position {

@@ -13,6 +13,7 @@ static const struct {
 } advice[] = {
     {"shell", "command", "name the interpreter in the first line of \"command\", as in #!/bin/bash"},
     {"mailto", NULL, "a notifier mails when a job fails"},
+    {"hosts", "placement", "write \"placement\": {\"hosts\": [\"web-*\"]}"},
     {"cmd", MEANS("command")},
     {"args", MEANS("argv")},
     {"run_as", MEANS("user")},

@@ -33,11 +33,11 @@ static void warn_of_unlisted(const char *text, const char *pointer, struct job_w
     }
 }
 
-static void warn_of_references(const cJSON *value, const char *pointer, struct job_warnings *warnings)
+static void warn_of_references(const cJSON *value, const char *pointer, bool is_on_hosts, struct job_warnings *warnings)
 {
     char inner[ERROR_FIELD_SIZE];
     const cJSON *member;
-    if (cJSON_IsString(value))
+    if (cJSON_IsString(value) && !is_on_hosts)
         warn_of_unlisted(value->valuestring, pointer, warnings);
     if (cJSON_IsString(value) && secret_text_has_near_miss(value->valuestring))
         job_warnings_add(
@@ -52,14 +52,14 @@ static void warn_of_references(const cJSON *value, const char *pointer, struct j
         memcpy(inner, pointer, strlen(pointer) + 1);
         if (member->string != NULL)
             pointer_append(inner, sizeof inner, member->string);
-        warn_of_references(member, inner, warnings); /* recursion as deep as the parser allows */
+        warn_of_references(member, inner, is_on_hosts, warnings); /* recursion as deep as the parser allows */
     }
 }
 
-void config_warn_references(const cJSON *config, struct job_warnings *warnings)
+void config_warn_references(const cJSON *config, bool is_on_hosts, struct job_warnings *warnings)
 {
     const char *statement = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "statement"));
-    warn_of_references(config, "/config", warnings);
+    warn_of_references(config, "/config", is_on_hosts, warnings);
     if (statement != NULL && secret_text_has_variable(statement))
         job_warnings_add(warnings, "/config/statement",
                          "a variable is inserted as text, so its value can change the statement; for a value, write $1 "

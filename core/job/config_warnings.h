@@ -7,7 +7,7 @@
 
 /* Text that looks like a reference to a secret but is not valid, such as "${env:MY-TOKEN}" or "${vault:x}", and
  * variables in a "statement". The messages name the position and never quote the text. */
-void config_warn_references(const cJSON *config, struct job_warnings *warnings);
+void config_warn_references(const cJSON *config, bool is_on_hosts, struct job_warnings *warnings);
 /* Of a "url" that does not work as it seems. */
 void config_warn_url(const cJSON *config, struct job_warnings *warnings);
 /* Blanks, blank lines or comments before the "#!" of "command", because /bin/sh then runs the text. */

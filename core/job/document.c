@@ -12,6 +12,7 @@
 #include "job/command_text.h"
 #include "job/config_warnings.h"
 #include "job/fields.h"
+#include "job/hosts.h"
 #include "job/ping.h"
 #include "job/rules.h"
 #include "job/schedule.h"
@@ -206,8 +207,9 @@ static void refuse_absent_executor(struct parsing *p, const char *key, const cha
     char known[LISTED_MAX];
     list_executors(p->defaults, known);
     field_refuse(&p->fields, key,
-                 "this node does not have the executor \"%.*s\"; known: %s; add others to executors in chronos.yaml",
-                 (int)utf8_cut(name, strlen(name), QUOTED_MAX), name, known[0] != '\0' ? known : "none");
+                 "this node does not have the executor \"%.*s\"; known: %s; add others to executors in chronos.yaml%s",
+                 (int)utf8_cut(name, strlen(name), QUOTED_MAX), name, known[0] != '\0' ? known : "none",
+                 job_has_hosts(p->input) ? " (a node checks and masks the config, also for hosts)" : "");
     p->code = STATUS_EXECUTOR_UNKNOWN;
 }
 
@@ -303,16 +305,15 @@ static size_t text_size(const cJSON *value)
 /* Accepts unquoted values where text is expected: "name: 2024", or "version: 1.10" in the tags. */
 static bool adapt_texts(cJSON *job)
 {
-    static const char *const texts[] = {"name", "description"}, *const maps[] = {"tags", "placement"};
+    static const char *const texts[] = {"name", "description"}, *const maps[] = {"tags", "tags", "hosts", "for"};
+    cJSON *placement = cJSON_GetObjectItemCaseSensitive(job, "placement");
     cJSON *value, *tag;
     bool done = true;
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         if ((value = cJSON_GetObjectItemCaseSensitive(job, texts[i])) != NULL)
             done = done && scalar_make_text(value);
     for (size_t i = 0; i < sizeof maps / sizeof *maps; i++) {
-        value = cJSON_GetObjectItemCaseSensitive(job, maps[i]);
-        if (i == 1)
-            value = cJSON_GetObjectItemCaseSensitive(value, "tags");
+        value = cJSON_GetObjectItemCaseSensitive(i == 0 ? job : placement, maps[i]);
         cJSON_ArrayForEach(tag, value)
             done = done && scalar_make_text(tag);
     }
@@ -362,7 +363,7 @@ static void read_executor(struct parsing *p)
         p->config = config;
         json_member_string(&p->out, "executor", component->id);
         write_tree(p, "config", config);
-        config_warn_references(config, &p->job->warnings);
+        config_warn_references(config, job_has_hosts(p->input), &p->job->warnings);
         config_warn_url(config, &p->job->warnings);
         if (component->shorthand != NULL && strcmp(component->shorthand, "command") == 0) {
             config_warn_interpreter(config, &p->job->warnings);
@@ -478,6 +479,10 @@ static void read_retry(struct parsing *p)
 static void read_placement(struct parsing *p)
 {
     struct job_placement placement;
+    if (job_has_hosts(p->input)) {
+        hosts_read_placement(&p->fields, p->defaults, p->job, &p->out);
+        return;
+    }
     if (!placement_read(&p->fields, &placement, &p->out)) {
         p->no_memory = true;
         return;
@@ -573,6 +578,7 @@ static void parse(struct parsing *p)
     tags_read(&p->fields, &p->out);
     if (!is_elsewhere)
         read_placement(p);
+    hosts_read_rollout(&p->fields, p->job, &p->out);
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     json_object_end(&p->out);
     if (p->fields.errors->count == 0)
@@ -581,12 +587,14 @@ static void parse(struct parsing *p)
         rules_warn_unused(p->schedule, p->job);
         bounds_warn_of_last_day(p->schedule, after_last_day_ms, p->job);
         warn_of_crowd(p);
-        config_warn_sandbox(p->defaults->runner, p->config, p->job);
+        config_warn_sandbox(job_has_hosts(p->input) ? NULL : p->defaults->runner, p->config, p->job);
     }
     if (p->fields.errors->count == 0 && !p->no_memory && !is_elsewhere)
         make_params(p);
     if (p->fields.errors->count == 0 && !p->no_memory && !is_elsewhere)
         p->no_memory = !variables_read(p->defaults, p->job, report_config, p, p->fields.errors);
+    if (p->fields.errors->count == 0 && !p->no_memory && job_has_hosts(p->input))
+        hosts_drop_machine_options(p->job->executor, &p->job->params);
     if (p->fields.errors->count == 0 && !p->no_memory)
         check_text(p);
 }
@@ -656,6 +664,8 @@ void job_document_deinit(struct job_document *document)
     job_warnings_deinit(&document->warnings);
     for (int i = 0; i < JOB_LISTS_MAX; i++)
         buffer_deinit(&document->lists[i]);
+    for (int i = 0; i < JOB_HOST_LISTS; i++)
+        buffer_deinit(&document->hosts[i]);
     buffer_deinit(&document->variables);
     buffer_deinit(&document->depends);
     free(document->node_tags);

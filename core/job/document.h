@@ -16,6 +16,7 @@
 #include "run/run.h"
 #include "scheduler/scheduler.h"
 
+enum { JOB_HOST_LISTS = 3 };
 enum { JOB_LISTS_MAX = 8 }; /* fields that are lists of names */
 
 #define JOB_NEEDS_LEVEL_2 "needs feature level 2; upgrade all nodes"
@@ -27,9 +28,10 @@ struct job_document {
     struct buffer text;
     struct job_spec spec; /* without serial, version, id and anchor; the schedules are borrowed from the input,
                              node_tags from `placement`, the texts of the rules from `lists` and `variables` */
-    struct buffer lists[JOB_LISTS_MAX]; /* texts (state/rows/members.h), in the order of the fields */
-    struct buffer variables;            /* texts: the variables that the config names */
-    struct buffer depends;              /* jobs that it depends on: COMMAND_FIELD_DEPENDS; not in `text` */
+    struct buffer lists[JOB_LISTS_MAX];  /* texts (state/rows/members.h), in the order of the fields */
+    struct buffer hosts[JOB_HOST_LISTS]; /* texts: `hosts`, `tags` and `for` of a placement on hosts */
+    struct buffer variables;             /* texts: the variables that the config names */
+    struct buffer depends;               /* jobs that it depends on: COMMAND_FIELD_DEPENDS; not in `text` */
     char (*node_tags)[NODE_TAG_TEXT_SIZE];
     const struct plugin_component *executor; /* NULL: the job reports by ping */
     struct plugin_params params; /* the config for the executor's own check; secret references are unresolved */

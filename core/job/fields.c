@@ -107,7 +107,10 @@ const struct job_field job_fields[] = {
     {.name = "placement", OWN("`any`, `leader`, `all` or map"), .standard = "any",
      FLAG("placement", "WHERE", "node that runs the job: any (default), leader or all"),
      .help = "Which node runs the job: any, the leader, or each. `{tags: {disk: ssd}}` selects nodes by "
-             "`cluster.tags`; with `all: true` each of them runs it."},
+             "`cluster.tags`; with `all: true` each of them runs it. `{hosts: [web-*]}` selects "
+             "[hosts](hosts.md#placement) instead."},
+    {.name = "rollout", OWN("map"), .level = 3,
+     .help = "How a run [proceeds over its hosts](hosts.md#rollout)."},
 
     {.name = "start_at", TIME, .level = 2, AT(rules.start_ms),
      FLAG("start-at", "TIME", "first time at which the schedule can run the job, such as \"monday 06:00\""),
@@ -186,6 +189,23 @@ const struct job_field job_fields[] = {
      .standard = "scheduler.default_retry_policy.jitter",
      FLAG("retry-jitter", "NUMBER", "random part of each wait, 0 to 1"),
      .help = "Random part of each wait."},
+
+    {.parent = "/rollout", .name = "at_once", OWN("number or percentage"),
+     FLAG("at-once", "N|N%", "hosts that run the job at the same time (default: all)"),
+     .help = "Hosts that run the job at the same time, over all its runs. Default: all."},
+    {.parent = "/rollout", .name = "first", NUMBER(0, HOSTS_MAX), AT(rules.first), .standard = "0",
+     FLAG("first", "N", "hosts that must succeed before the others start"),
+     .help = "So many hosts go alone, and must succeed before the others start."},
+    {.parent = "/rollout", .name = "stop_after", OWN("number or percentage"),
+     FLAG("stop-after", "N|N%", "start no further host after so many have failed"),
+     .help = "No further host starts after so many have failed. The next run begins with these, alone."},
+    {.parent = "/rollout", .name = "spread", DURATION(0, DAYS), AT(rules.spread_ms), .standard = "0s",
+     FLAG("spread", "DURATION", "each host starts at its own fixed offset within this time"),
+     .help = "Each host starts at its own fixed offset within this time."},
+    {.parent = "/rollout", .name = "wait_for_absent", DURATION(0, 7 * DAYS), AT(rules.wait_for_absent_ms),
+     .standard = "1h",
+     FLAG("wait-for-absent", "DURATION", "how long an absent host can still get its run (default 1h)"),
+     .help = "How long an absent host can still get its run; never beyond the next due time."},
 
     {.parent = "/ping", .name = "every", DURATION(SECONDS, 365 * DAYS),
      FLAG("ping-every", "PERIOD", "as --ping; instead of --schedule, a ping is due this long after the last one"),
@@ -266,7 +286,10 @@ static void collect_names(void)
 {
     for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++) {
         if (field->parent != NULL) {
-            add_name(job_field_is_in(field, "/ping") ? JOB_NAMES_PING : JOB_NAMES_RETRY, field->name);
+            add_name(job_field_is_in(field, "/ping")      ? JOB_NAMES_PING
+                     : job_field_is_in(field, "/rollout") ? JOB_NAMES_ROLLOUT
+                                                          : JOB_NAMES_RETRY,
+                     field->name);
             continue;
         }
         add_name(field->value == JOB_VALUE_ANSWER ? JOB_NAMES_READ_ONLY : JOB_NAMES_WRITABLE, field->name);

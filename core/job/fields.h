@@ -31,7 +31,7 @@ struct job_flag {
 };
 
 struct job_field {
-    const char *parent; /* "/retry_policy" or "/ping"; NULL: a field of the job itself */
+    const char *parent; /* "/retry_policy", "/ping" or "/rollout"; NULL: a field of the job itself */
     const char *name;
     const char *alias;    /* an older name in `?fields=` */
     const char *standard; /* the default: a value, or the configuration key that has it; NULL: none */
@@ -72,6 +72,7 @@ enum job_name_list {
     JOB_NAMES_SELECTABLE,
     JOB_NAMES_RETRY,
     JOB_NAMES_PING,
+    JOB_NAMES_ROLLOUT,
     JOB_NAMES_COUNT
 };
 /* A static NULL-terminated list. */

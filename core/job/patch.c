@@ -49,7 +49,7 @@ static bool is_given(const cJSON *patch, const char *key)
 /* A job has either an executor or `ping`, and the newer one wins. */
 static void drop_other_kind(const struct plugin_registry *registry, cJSON *base, const cJSON *patch)
 {
-    static const char *const of_executors[] = {"executor", "config", "placement", "locks", "retry_policy"};
+    static const char *const of_executors[] = {"executor", "config", "placement", "rollout", "locks", "retry_policy"};
     const cJSON *member;
     bool names_executor = is_given(patch, "executor");
     if (is_given(patch, "ping"))
@@ -59,6 +59,17 @@ static void drop_other_kind(const struct plugin_registry *registry, cJSON *base,
         names_executor |= !cJSON_IsNull(member) && plugin_find_shorthand(registry, member->string) != NULL;
     if (names_executor)
         cJSON_DeleteItemFromObjectCaseSensitive(base, "ping");
+}
+
+/* A job that leaves its hosts loses what only they have. */
+static void drop_host_fields(cJSON *base, const cJSON *patch)
+{
+    const cJSON *placement = cJSON_GetObjectItemCaseSensitive(patch, "placement");
+    if (placement == NULL ||
+        (cJSON_IsObject(placement) && !cJSON_IsNull(cJSON_GetObjectItemCaseSensitive(placement, "hosts"))))
+        return;
+    cJSON_DeleteItemFromObjectCaseSensitive(base, "rollout");
+    cJSON_DeleteItemFromObjectCaseSensitive(cJSON_GetObjectItemCaseSensitive(base, "placement"), "for");
 }
 
 static bool add_depends(cJSON *base, const cJSON *depends)
@@ -103,6 +114,7 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
     }
     drop_replaced_executor(registry, base, patch);
     drop_other_kind(registry, base, patch);
+    drop_host_fields(base, patch);
     ping_drop_replaced(base, patch);
     drop_default_day_match(base, patch);
     cJSON *input = config_merge(base, patch);

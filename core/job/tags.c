@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "state/rows/members.h"
 
 static_assert(JOB_TAG_KEY_MAX == NODE_TAG_KEY_MAX, "keys are checked alike");
 
@@ -79,6 +80,71 @@ bool scope_fields_read(const struct fields *document, struct scope *ret, struct 
     return false;
 }
 
+/* --- tags as texts --- */
+
+static int compare_texts(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+static void read_texts(const struct fields *object, const char *key, int most, size_t value_max, struct buffer *out)
+{
+    char texts[JOB_TAGS_MAX][JOB_TAG_KEY_MAX + JOB_TAG_VALUE_MAX + 2], pointer[ERROR_FIELD_SIZE];
+    const struct fields fields = {.object = field_get(object, key), .prefix = pointer, .errors = object->errors};
+    const cJSON *tag;
+    size_t count = 0;
+    assert(most <= JOB_TAGS_MAX);
+    if (fields.object != NULL && (!cJSON_IsObject(fields.object) || cJSON_GetArraySize(fields.object) > most)) {
+        field_refuse(object, key, "must be an object of at most %d strings: {\"team\": \"web\"}", most);
+        return;
+    }
+    (void)snprintf(pointer, sizeof pointer, "%s/%s", object->prefix, key);
+    cJSON_ArrayForEach(tag, fields.object)
+        if (check_tag(&fields, tag, value_max))
+            (void)snprintf(texts[count++], sizeof *texts, "%s=%s", tag->string, tag->valuestring);
+    qsort(texts, count, sizeof *texts, compare_texts);
+    for (size_t i = 0; i < count; i++)
+        texts_add(out, texts[i]);
+}
+
+void tag_texts_read(const struct fields *object, const char *key, int most, struct buffer *out)
+{
+    read_texts(object, key, most, NODE_TAG_VALUE_MAX, out);
+}
+
+void scope_texts_read(const struct fields *object, struct buffer *out)
+{
+    read_texts(object, "for", JOB_TAGS_MAX, JOB_TAG_VALUE_MAX, out);
+    if (out->size > SCOPE_TAGS_MAX)
+        field_refuse(object, "for", "has more than %d bytes", SCOPE_TAGS_MAX);
+}
+
+static void write_tag(struct json_writer *out, const char *tag)
+{
+    char key[NODE_TAG_KEY_MAX + 1];
+    const size_t size = strcspn(tag, "=");
+    (void)snprintf(key, sizeof key, "%.*s", (int)size, tag);
+    json_member_string(out, key, tag[size] == '=' ? tag + size + 1 : "");
+}
+
+void tag_texts_write(struct json_writer *out, const char *key, struct bytes tags)
+{
+    json_key(out, key);
+    json_object_begin(out);
+    for (const char *tag = NULL; (tag = texts_next(tags, tag)) != NULL;)
+        write_tag(out, tag);
+    json_object_end(out);
+}
+
+void texts_write(struct json_writer *out, const char *key, struct bytes texts)
+{
+    json_key(out, key);
+    json_array_begin(out);
+    for (const char *text = NULL; (text = texts_next(texts, text)) != NULL;)
+        json_string(out, text);
+    json_array_end(out);
+}
+
 /* --- placement --- */
 
 static const char how[] =
@@ -92,11 +158,6 @@ static void read_word(const struct fields *document, const char *word, enum plac
             return;
         }
     field_refuse(document, "placement", "%s", how);
-}
-
-static int compare_texts(const void *a, const void *b)
-{
-    return strcmp(a, b);
 }
 
 /* Reads the requested tags; reports invalid ones and leaves them out. */
@@ -143,18 +204,14 @@ static void write_placement(const struct job_placement *placement, struct json_w
 void tags_write(struct json_writer *out, char (*texts)[NODE_TAG_TEXT_SIZE], uint32_t count)
 {
     json_object_begin(out);
-    for (uint32_t i = 0; i < count; i++) {
-        char key[NODE_TAG_KEY_MAX + 1];
-        size_t size = strcspn(texts[i], "=");
-        (void)snprintf(key, sizeof key, "%.*s", (int)size, texts[i]);
-        json_member_string(out, key, texts[i][size] == '=' ? texts[i] + size + 1 : "");
-    }
+    for (uint32_t i = 0; i < count; i++)
+        write_tag(out, texts[i]);
     json_object_end(out);
 }
 
 bool placement_read(const struct fields *document, struct job_placement *ret, struct json_writer *out)
 {
-    static const char *const known[] = {"tags", "all", NULL}, *const none[] = {NULL};
+    static const char *const known[] = {"tags", "all", "hosts", "for", NULL}, *const none[] = {NULL};
     const cJSON *value = field_get(document, "placement");
     struct fields fields = {.object = value, .prefix = "/placement", .errors = document->errors};
     struct job_placement placement = {.kind = PLACEMENT_ANY};
@@ -164,6 +221,8 @@ bool placement_read(const struct fields *document, struct job_placement *ret, st
     } else if (cJSON_IsObject(value)) {
         const cJSON *tags = field_get(&fields, "tags");
         fields_check_known(&fields, known, none);
+        if (field_get(&fields, "for") != NULL)
+            field_refuse(&fields, "for", "needs \"hosts\"; remove both to run the job on nodes");
         placement.kind = field_bool(&fields, "all", false) ? PLACEMENT_ALL : PLACEMENT_ANY;
         good = read_tags(tags, "/placement/tags", document->errors, &placement);
     } else if (value != NULL) {

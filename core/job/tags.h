@@ -11,6 +11,12 @@ void node_tags_read(const struct fields *document, struct json_writer *out); /* 
 /* "tags" and "name_prefix". False: errors were reported. */
 bool scope_fields_read(const struct fields *document, struct scope *ret, struct json_writer *out);
 
+/* Appends at most `most` tags as texts "key=value", sorted. `most` is at most JOB_TAGS_MAX. Reports errors. */
+void tag_texts_read(const struct fields *object, const char *key, int most, struct buffer *out);
+void scope_texts_read(const struct fields *object, struct buffer *out);            /* the same for the member "for" */
+void tag_texts_write(struct json_writer *out, const char *key, struct bytes tags); /* as an object */
+void texts_write(struct json_writer *out, const char *key, struct bytes texts);    /* as an array */
+
 struct job_placement {
     enum placement kind;
     uint32_t count;

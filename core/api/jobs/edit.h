@@ -46,9 +46,10 @@ struct edit {
     struct api *api; /* counts the bytes of `text` until the edit ends */
     const struct caller *caller;
     bool dry_run, cancel, force;
-    bool allows_past;   /* the job may have times that have passed */
-    bool no_dependents; /* the end of the run starts no other job */
-    bool has_link;      /* the request is a span of a trace */
+    bool allows_past;       /* the job may have times that have passed */
+    bool no_dependents;     /* the end of the run starts no other job */
+    bool only_failed_hosts; /* of a replay */
+    bool has_link;          /* the request is a span of a trace */
     uint8_t link[RUN_LINK_SIZE];
     uint32_t old_version;    /* of a rollback */
     struct id old_run;       /* of a replay */

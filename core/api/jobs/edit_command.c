@@ -8,10 +8,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/hosts/hosts.h"
 #include "api/jobs/audit.h"
 #include "api/jobs/current.h"
 #include "api/jobs/finished.h"
 #include "api/jobs/replay.h"
+#include "api/request/host_rights.h"
 #include "api/request/job_rights.h"
 #include "api/request/job_scope.h"
 #include "api/request/operation.h"
@@ -21,6 +23,7 @@
 #include "history/run_json.h"
 #include "job/document.h"
 #include "job/field_errors.h"
+#include "job/hosts.h"
 #include "job/links.h"
 #include "job/overrides.h"
 #include "job/patch.h"
@@ -281,6 +284,7 @@ static bool check_team(struct edit *edit, const struct job_current *present, con
         ping_warn_of_move(&edit->api->indexes.teams, present->document, team, &edit->warnings);
     if (present != NULL)
         team_warn_of_move(edit->api, present->document, team, &edit->warnings);
+    hosts_warn(edit->api, job, team, &edit->warnings);
     if (!is_new || edit->dry_run)
         return true;
     return team_census_reserve(edit->api->indexes.team_census, &edit->job, team, &edit->reservation) == STATUS_OK ||
@@ -423,8 +427,8 @@ static bool is_too_early(const struct edit *edit, const struct job_spec *spec)
 {
     bool needs_level = job_rules_are_used(&spec->rules) || spec->concurrency >= CONCURRENCY_QUEUE;
     uint32_t level = cluster_feature_level(edit->api->config.cluster);
-    bool needs_level_3 =
-        spec->rules.ping_grace_ms > 0 || spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS;
+    bool needs_level_3 = spec->rules.hosts.size > 0 || spec->rules.ping_grace_ms > 0 ||
+                         spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS;
     return (needs_level && level < 2) ||
            (needs_level_3 && level < 3 && cluster_feature_level_agreed(edit->api->config.cluster) >= 3);
 }
@@ -677,6 +681,7 @@ static bool check_overrides(struct edit *edit, const struct job_current *present
         return true;
     if (job_rights_check_overrides(edit->caller, executor, present_config, overrides, &next->refusal.err) !=
             STATUS_OK ||
+        host_rights_check(edit->caller, present->document, &next->refusal.err) != STATUS_OK ||
         team_check_author(edit->api, &edit->caller->scope, present->document, &next->refusal.err) != STATUS_OK)
         return refuse(next, false);
     if (executor == NULL || is_agreed(edit, present)) /* without it, the run waits for a node with this executor */
@@ -689,6 +694,8 @@ static bool check_overrides(struct edit *edit, const struct job_current *present
         plugin_params_deinit(&params);
         return refuse_document(edit, false, STATUS_INVALID, next);
     }
+    if (job_has_hosts(present->document))
+        hosts_drop_machine_options(executor, &params);
     buffer_clear(&edit->overrides);
     json_print(&edit->overrides, overrides);
     memcpy(edit->name, present->spec.name, sizeof edit->name);
@@ -799,6 +806,9 @@ static void build_replay(struct edit *edit, struct edit_next *next)
         status = scope_has_run(&view, &edit->old_run, &edit->caller->scope)
                      ? job_replay_read(&view, &edit->old_run, &edit->overrides, &old, err)
                      : execution_missing(&edit->old_run, err);
+        if (status == STATUS_OK && edit->only_failed_hosts &&
+            (status = job_replay_keep_failed(&view, &edit->old_run, &old, err)) != STATUS_OK)
+            job_replay_deinit(&old);
         state_view_end(&view);
     }
     if (status != STATUS_OK) {

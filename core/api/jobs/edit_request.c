@@ -144,6 +144,10 @@ static enum status read_trigger(struct edit *edit, struct error *err)
         } else if (is_config && cJSON_IsObject(member)) {
             if (member->child != NULL)
                 json_print(&edit->overrides, member);
+        } else if (is_replay && strcmp(member->string, "hosts") == 0) {
+            if (!cJSON_IsString(member) || strcmp(member->valuestring, "failed") != 0)
+                return error_set_field(err, STATUS_INVALID, pointer, "must be \"failed\"");
+            edit->only_failed_hosts = true;
         } else if (is_choice) {
             return error_set_field(err, STATUS_INVALID, pointer, "must be true or false");
         } else if (is_config) {
@@ -153,7 +157,7 @@ static enum status read_trigger(struct edit *edit, struct error *err)
             if (near != NULL)
                 return error_set_field(err, STATUS_INVALID, pointer, "unknown field; did you mean \"%s\"", near);
             return error_set_field(err, STATUS_INVALID, pointer, "unknown field; a %s \"force\" and \"dependents\"",
-                                   is_replay ? "replay takes" : "trigger takes \"config\",");
+                                   is_replay ? "replay takes \"hosts\"," : "trigger takes \"config\",");
         }
     }
     if (edit->overrides.failed != STATUS_OK)

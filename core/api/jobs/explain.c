@@ -253,6 +253,7 @@ enum status explain_write(const struct explain_query *query, struct state_view *
     struct explaining e = {.context = {.now_ms = query->now_ms, .zones = query->zones, .err = err},
                            .w = json_writer_on(out)};
     e.context.budget = &e.budget;
+    e.context.host = query->host[0] != '\0' ? query->host : NULL;
     enum status status =
         timetable_open(&e.context.timetable, view, (struct bytes){query->job, strlen(query->job)}, query->zones, err);
     if (status != STATUS_OK)
@@ -273,7 +274,7 @@ static enum status read_query(void *data, struct state_view *view, struct buffer
 
 static void handle_job_explain(void *arg, const struct http_request *request, const struct route_match *match)
 {
-    static const char *const known[] = {"at", NULL};
+    static const char *const known[] = {"at", "host", NULL};
     struct api *api = arg;
     struct bytes job = match->params[0];
     struct error err;
@@ -288,6 +289,8 @@ static void handle_job_explain(void *arg, const struct http_request *request, co
         else if (!has_time)
             status = error_set(&err, STATUS_MALFORMED, "add the time to explain, such as ?at=2027-01-01T09:00");
     }
+    if (status == STATUS_OK)
+        status = query_text(request, "host", query->host, sizeof query->host, &err);
     if (status == STATUS_OK && job.size >= sizeof query->job)
         status =
             error_set(&err, STATUS_NOT_FOUND, "there is no job of this name: a name has 1 to %d bytes", JOB_NAME_MAX);

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "history/run_json.h"
+#include "job/hosts.h"
 #include "job/masks.h"
+#include "state/hosts/read.h"
 #include "execute/params.h"
 
 static enum status read_answer(const struct execution_row *row, struct job_replay *ret, struct error *err)
@@ -60,6 +62,7 @@ static enum status read_job(struct state_view *view, struct job_replay *ret, str
         return error_set(err, STATUS_CONFLICT, "the job runs elsewhere, so Chronos cannot run it again");
     ret->job = spec.id;
     ret->placement = spec.placement;
+    ret->is_on_all_hosts = spec.rules.on_all_hosts != 0;
     ret->present_version = spec.version;
     memcpy(ret->job_name, spec.name, sizeof ret->job_name);
     status = state_get_job(view, &ret->job, &row, err);
@@ -90,9 +93,28 @@ enum status job_replay_read(struct state_view *view, const struct id *run, struc
         status = read_job(view, ret, err);
     if (status == STATUS_OK)
         status = read_version(view, ret, err);
+    if (status == STATUS_OK && job_has_hosts(ret->document) != job_has_hosts(ret->present))
+        status = error_set(err, STATUS_CONFLICT,
+                           "the job has moved between nodes and hosts since this run; trigger it instead");
     if (status != STATUS_OK)
         job_replay_deinit(ret);
     return status;
+}
+
+enum status job_replay_keep_failed(struct state_view *view, const struct id *run, struct job_replay *replay,
+                                   struct error *err)
+{
+    struct rollout_row rollout;
+    const enum status status = state_get_rollout(view, run, &rollout, err);
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+        return status;
+    if (status == STATUS_NOT_FOUND || rollout_failed(&rollout) == 0)
+        return error_set(err, STATUS_CONFLICT, "no host failed in this run");
+    if (!rollout.is_all || !replay->is_on_all_hosts)
+        return error_set(err, STATUS_CONFLICT,
+                         "only a job with \"all\" in placement can repeat a run on its failed hosts");
+    replay->cause.failed_hosts_of = *run;
+    return STATUS_OK;
 }
 
 void job_replay_deinit(struct job_replay *replay)

@@ -10,6 +10,7 @@ struct job_replay {
     struct id job;
     uint64_t serial;
     enum placement placement; /* of the job today */
+    bool is_on_all_hosts;     /* likewise */
     char job_name[JOB_NAME_TEXT_SIZE], node[NODE_TEXT_SIZE];
     cJSON *document, *present; /* the job as it was, and as it is */
     uint32_t present_version;
@@ -17,6 +18,9 @@ struct job_replay {
 /* Writes the run's own config into `overrides`. CONFLICT: it cannot be repeated; NOT_FOUND. Both have a message. */
 must_use enum status job_replay_read(struct state_view *view, const struct id *run, struct buffer *overrides,
                                      struct job_replay *ret, struct error *err);
+/* Limits the replay to the hosts that failed in the run. CONFLICT with a message. */
+must_use enum status job_replay_keep_failed(struct state_view *view, const struct id *run, struct job_replay *replay,
+                                            struct error *err);
 void job_replay_deinit(struct job_replay *replay);
 /* Appends an object with what would run. Its secrets are not masked. */
 void job_replay_preview(const struct job_replay *replay, struct bytes overrides, struct buffer *out);

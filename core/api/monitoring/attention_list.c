@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/hosts/hosts.h"
 #include "api/jobs/jobs.h"
 #include "api/request/answer.h"
 #include "api/request/query.h"
@@ -119,6 +120,7 @@ static bool finish_attention(struct api *api, void *data, struct bytes read, str
     }
     buffer_append_string(out, "],\"notifiers\":");
     buffer_append(out, (const char *)read.data + overview->notifiers_begin, read.size - overview->notifiers_begin);
+    hosts_append_lost(api, &overview->scan.caller.scope, out);
     buffer_appendf(out, ",\"counts\":{\"jobs\":%u,\"enabled\":%u,\"running\":%llu,\"attention\":%u",
                    overview->scan.counts.jobs, overview->scan.counts.enabled,
                    (unsigned long long)overview->scan.counts.running, overview->scan.counts.attention);
@@ -126,6 +128,7 @@ static bool finish_attention(struct api *api, void *data, struct bytes read, str
         scheduler_count_runs(api->config.scheduler, 0, &overview->runs);
     open_runs_append(&overview->runs, out);
     attention_scan_append_health(&overview->scan, out);
+    hosts_append_counts(api, &overview->scan.caller.scope, out);
     buffer_append_string(out, "}}");
     return true;
 }

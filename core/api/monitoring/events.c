@@ -25,6 +25,7 @@ enum {
     TURN_MS = 5,     /* for events in one turn of the loop, which also starts jobs */
     GATHER_MS = 100, /* between two sends to a group: bounds the work for many listeners */
     TICK_MS = 500,   /* also the longest time that a token outlives its end here */
+    HOSTS_MS = 1000, /* between two messages about hosts */
     BEAT_MS = 15000,
     PIECE_SIZE = 32 * 1024,
     TEXT_MAX = 4 << 20, /* of one piece: one event can have 1 MiB, merged ones 10,000 ids */
@@ -52,6 +53,7 @@ struct group {
     uint32_t round;      /* the newest one in which it was served */
     uint64_t served_ms;
     uint64_t cluster_seen;
+    uint64_t hosts_changes, hosts_signature, hosts_ms; /* of its newest look at the hosts */
 };
 
 struct events {
@@ -328,6 +330,35 @@ static void send_cluster(struct events *events, struct group *group)
         send_text(at, text);
 }
 
+/* Writes the counts of hosts into `text`, and returns their signature. */
+static uint64_t write_hosts(struct events *events, const struct group *group)
+{
+    struct json_writer w = json_writer_on(&events->text);
+    struct host_counts counts;
+    host_table_count(&events->api->indexes.hosts, &group->filter.scope, &counts);
+    buffer_clear(&events->text);
+    buffer_append_string(&events->text, "data: ");
+    json_object_begin(&w);
+    json_member_string(&w, "topic", "host");
+    host_counts_write(&counts, &w);
+    json_object_end(&w);
+    buffer_append_string(&events->text, "\n\n");
+    return counts.signature;
+}
+
+static void send_hosts(struct events *events, struct group *group)
+{
+    const uint64_t changes = events->api->indexes.hosts.changes, before = group->hosts_signature;
+    if ((group->filter.topics & TOPIC_HOST) == 0 || group->hosts_changes == changes ||
+        now_ms(events) < group->hosts_ms + HOSTS_MS)
+        return;
+    group->hosts_changes = changes;
+    group->hosts_ms = now_ms(events);
+    group->hosts_signature = write_hosts(events, group);
+    for (struct listener *at = group->listeners; at != NULL && group->hosts_signature != before; at = at->next)
+        send_text(at, buffer_bytes(&events->text));
+}
+
 /* Changes when a pause begins or ends. The message for all jobs has only some pauses, and a scope sees others. */
 static uint64_t sum_of_pauses(const struct api *api)
 {
@@ -395,6 +426,7 @@ static void serve_group(struct events *events, struct group *group, struct state
         now_ms(events) >= group->served_ms + (uint64_t)group->filter.every_ms) {
         serve(events, group, view);
         send_cluster(events, group);
+        send_hosts(events, group);
     }
     for (struct listener *at = group->listeners; at != NULL; at = at->next) {
         if (!at->is_behind)
@@ -588,6 +620,12 @@ static void greet(struct listener *listener, struct bytes last_id)
         send_cluster(events, group); /* to all of the group */
     else if ((group->filter.topics & TOPIC_CLUSTER) != 0)
         send_text(listener, cluster_text(events, group));
+    if ((group->filter.topics & TOPIC_HOST) != 0) {
+        const uint64_t signature = write_hosts(events, group);
+        send_text(listener, buffer_bytes(text));
+        if (listener->next == NULL) /* the first of its group */
+            group->hosts_signature = signature;
+    }
     listener->is_behind = is_known && last_id.size > 0;
     if (!is_known)
         reset(listener);

@@ -31,6 +31,8 @@ parameters:
     token: text - name of a token
     team: text - name of a team
     session: text - id of a session
+    host: text - name of a host
+    host_token: text - name of a join token
     key: text - the secret part of a job's ping_url
     result: text - start, fail, log or an exit code
   query:
@@ -318,6 +320,7 @@ routes:
     summary: Whether a job was due at a time, whether it ran, and if not, why
     query:
       at!: text - a time with an offset, or a local time of the job such as 2026-12-23T02:00
+      host: text - the answer is about this host
     "200": Explanation
   GET /api/v1/jobs/{job}/versions:
     id: listVersions
@@ -382,6 +385,7 @@ routes:
     id: getJobExecutionOutput
     summary: Output of a run
     query:
+      host: text - name of a host of the run
       attempt: integer 1.. - default the newest
       offset: integer 0.. - bytes to skip
       limit: integer 1..4194304 - bytes; default 1 MiB
@@ -427,6 +431,7 @@ routes:
     id: getExecutionOutput
     summary: Output of a run
     query:
+      host: text - name of a host of the run
       attempt: integer 1.. - default the newest
       offset: integer 0.. - bytes to skip
       limit: integer 1..4194304 - bytes; default 1 MiB
@@ -450,6 +455,112 @@ routes:
     "200": ReplayPreview - with dry_run
     "202": StartedExecution
     sends: Location Idempotency-Replayed
+
+  # --- hosts ---
+  GET /api/v1/hosts:
+    id: listHosts
+    summary: List the hosts, by name
+    takes: limit cursor
+    query:
+      name: text - names or patterns, with commas
+      tag.KEY: map of text - value of a tag; all must match
+      status: up|lost|draining|paused
+      token: text - name of the join token
+    "200": HostPage
+  GET /api/v1/hosts/{host}:
+    id: getHost
+    summary: Read a host
+    "200": Host
+  PATCH /api/v1/hosts/{host}:
+    id: patchHost
+    summary: Drain a host; an administrator also changes `tags` and `for`
+    body: HostPatch
+    "200": Host
+    refuses: 409
+  DELETE /api/v1/hosts/{host}:
+    id: removeHost
+    summary: Remove a host
+    "204":
+  POST /api/v1/hosts/{host}/replace:
+    id: replaceHost
+    summary: Create a join token for another machine with this name
+    body?: HostReplacement
+    "201": HostToken
+    refuses: 409
+  GET /api/v1/hosts/{host}/runs:
+    id: listRunsOfHost
+    summary: The runs on a host, newest first
+    takes: limit cursor
+    query:
+      job: text - id or name
+      status: text - names of RoundCounts, with commas
+    "200": HostHistory
+  GET /api/v1/host-tokens:
+    id: listHostTokens
+    summary: List the join tokens
+    takes: limit cursor
+    "200": HostTokenPage
+  POST /api/v1/host-tokens:
+    id: createHostToken
+    summary: Create a join token, which only this answer shows
+    body: NewHostToken
+    "201": HostToken
+    refuses: 409
+  GET /api/v1/host-tokens/{host_token}:
+    id: getHostToken
+    summary: Read a join token
+    "200": HostToken
+  DELETE /api/v1/host-tokens/{host_token}:
+    id: deleteHostToken
+    summary: Revoke a join token
+    query:
+      remove_hosts: boolean - true also removes the hosts that joined with it
+    "200": RevokedHostToken
+  GET /api/v1/host-key:
+    id: getHostKey
+    summary: The key that agents pin
+    "200": HostKey
+  POST /api/v1/host-key/rotate:
+    id: rotateHostKey
+    summary: Replace the key that agents pin
+    "200": HostKey
+    refuses: 409
+  GET /api/v1/executions/{execution}/hosts:
+    id: listHostsOfRun
+    summary: The result on each host of a run
+    takes: limit cursor
+    query:
+      name: text - names or patterns, with commas
+      status: text - names of RoundCounts, with commas
+    "200": HostRunPage text/csv
+    sends: X-Chronos-Next-Cursor
+  GET /api/v1/executions/{execution}/grid:
+    id: getGrid
+    summary: All hosts of a run, with one letter each
+    query:
+      names: boolean - default true
+    "200": Grid
+  GET /api/v1/executions/{execution}/outputs:
+    id: listOutputs
+    summary: The outputs of the hosts of a run; equal ones are one group
+    query:
+      hosts: integer 0.. - names for each group; default 20
+    "200": OutputGroups
+  POST /api/v1/executions/{execution}/pause:
+    id: pauseRollout
+    summary: Start a run on no further host
+    "200": Execution
+    refuses: 409
+  POST /api/v1/executions/{execution}/resume:
+    id: resumeRollout
+    summary: Continue a paused rollout
+    "200": Execution
+    refuses: 409
+  POST /api/v1/executions/{execution}/hosts/{host}/give-up:
+    id: giveUpHost
+    summary: Stop waiting for a lost host
+    "200": Execution
+    refuses: 409
 
   # --- calendars, locks, pauses, notifiers ---
   GET /api/v1/calendars:
@@ -737,10 +848,10 @@ routes:
     sends: X-Chronos-Next-Cursor
   GET /api/v1/events:
     id: listenToEvents
-    summary: Changes, as server-sent events; each has a JobEvent, RunEvent, ClusterEvent, ResetEvent or MergedEvent
+    summary: Changes, as server-sent events; each has a JobEvent, RunEvent, ClusterEvent, HostEvent, ResetEvent or MergedEvent
     takes: Last-Event-ID
     query:
-      topic: text - job, run or cluster; several with commas; default all
+      topic: text - job, run, cluster or host; several with commas; default all but host
       job: text - name or id
       tag.KEY: map of text - value of a tag, such as tag.team=backend; all must match
       every: duration - 1s to 1m; one MergedEvent for each topic and interval, or more if very much changed
@@ -857,6 +968,7 @@ types:
     applied_index: integer
     leader_contact_ms: integer
     pauses: list 0..10 of PauseInForce - active pauses; for a scoped token the node checks at most 500 job names in pauses of other scopes
+    hosts?: HostCounts - absent without hosts
     warnings: list of text - for people
   PauseInForce:
     id: PauseId
@@ -905,8 +1017,12 @@ types:
   Ping:
     table: /ping
   Placement:
-    tags?: map 0..NODE_TAGS_MAX of text - tags that the node must have
-    all?: boolean - true runs the job on each of these nodes
+    hosts?: text or list of text - names or patterns; the job runs on hosts instead of nodes
+    tags?: map 0..NODE_TAGS_MAX of text - tags that the node or host must have
+    all?: boolean - true runs the job on each of them
+    for?: map of text - only hosts that are for this scope; default that of the token
+  Rollout:
+    table: /rollout
   Parent: text or ParentRule
   ParentRule:
     job: text - name or id
@@ -1034,6 +1150,8 @@ types:
     fencing_number?: integer - of the newest attempt, if it got locks; greater than that of each earlier holder
     typical_ms?: integer or null - with overview=true; usual duration of the job
     context?: any - events of a notification
+    host?: text or null - of a job that runs on one host
+    hosts?: RoundCounts - of a job that runs on all its hosts
   Attempt:
     attempt: integer
     node_id: text or null
@@ -1057,6 +1175,7 @@ types:
     at: time or null - when the line began
     text: text
   Replay:
+    hosts?: only failed - only on the hosts that did not succeed
     force?: boolean - true ignores concurrency
     dependents?: boolean - false starts no dependent jobs after this run
   ReplayPreview:
@@ -1066,6 +1185,130 @@ types:
     scheduled_time: time - the due time
     executor: text
     config: map of any
+
+  # --- hosts ---
+  Host:
+    name: text
+    status: up|lost|draining|paused
+    since: time or null - it is up, or lost, since then
+    node_id: text or null - the node with its link
+    tags: map of text
+    for: map of text - the scope that may use it
+    draining: boolean
+    paused: boolean - by its agent
+    ephemeral: boolean
+    awaits_replacement: boolean
+    token: text or null - name of its join token
+    joined_at: time or null
+    system: text - this and the next five fields are what the agent reports
+    architecture: text
+    version: text
+    feature_level: integer
+    executors: list of text
+    users: list of text
+    key: text
+    running?: integer - open runs; not in lists
+  HostCounts:
+    all: integer
+    up: integer
+    lost: integer
+    draining: integer
+    paused: integer
+  HostPage:
+    hosts: list of Host
+    counts: HostCounts - by all filters but status
+    next_cursor: text or null
+  HostPatch:
+    tags?: map of any or null - a merge patch
+    for?: map of text or null
+    draining?: boolean
+  HostReplacement:
+    expires_in?: duration - default 1h
+  LostHosts:
+    since: time
+    count: integer
+    hosts: list of text - at most 10
+  NewHostToken:
+    name: text 1..TOKEN_NAME_MAX
+    names?: text - pattern for the names of hosts; default *
+    tags?: map of text - of its hosts
+    for?: map of text - the scope that may use its hosts
+    uses?: integer 1.. - default 1
+    expires_in?: duration - default 1h
+    ephemeral?: boolean - true removes its hosts an hour after they are lost
+  HostToken:
+    name: text
+    names: text
+    tags: map of text
+    for: map of text
+    uses_left: integer
+    ephemeral: boolean
+    expires_at: time or null
+    created_at: time or null
+    created_by: text or null
+    state: valid|used|expired
+    hosts: integer - that joined with it
+    token?: text - the secret, only in the answer that creates it
+    command?: text - likewise
+  HostTokenPage:
+    host_tokens: list of HostToken
+    next_cursor: text or null
+  RevokedHostToken:
+    removed_hosts: integer
+    hosts: integer - that stay
+  HostKey:
+    digest: text or null
+    created_at: time or null
+    previous: text or null
+    addresses: list of text - of the nodes, for agents
+  RoundCounts:
+    total: integer
+    pending: integer
+    running: integer
+    success: integer
+    failed: integer
+    unknown: integer - the host is lost
+    skipped: integer
+    cancelled: integer
+    paused: boolean
+    stopped: boolean - by first or stop_after
+  HostRun:
+    host: text
+    execution: ExecutionId
+    job_name: text
+    scheduled_time: time
+    status: RunStatus or only unknown
+    reason: Reason or null
+    attempts: integer
+    node_id: text or null - it has the output
+    started_at: time or null
+    completed_at: time or null
+    duration_ms: integer or null
+    exit_code: integer or null
+    error: text or null
+    output_group: integer or null
+  HostRunPage:
+    hosts: list of HostRun
+    next_cursor: text or null
+  HostHistory:
+    runs: list of HostRun
+    next_cursor: text or null
+  Grid:
+    states: text - p pending, r running, s success, f failed, u unknown, k skipped, c cancelled
+    names?: list of text
+    hosts: RoundCounts
+  OutputGroup:
+    group: integer
+    count: integer
+    hosts: list of text
+    status: RunStatus
+    exit_code: integer or null
+    error: text or null
+    output: text
+    output_truncated: boolean
+  OutputGroups:
+    outputs: list of OutputGroup - largest first
+    ungrouped: integer - hosts beyond the limit of groups
 
   # --- calendars, locks, pauses, notifiers ---
   NewCalendar:
@@ -1399,6 +1642,7 @@ types:
   AttentionList:
     attention: list of Attention
     notifiers: list of FailingNotifier - those that can't deliver
+    lost_hosts?: list of LostHosts - newest first
     counts: AttentionCounts
   OpenRuns:
     running: integer - runs that a node runs or is about to start
@@ -1410,6 +1654,7 @@ types:
     enabled: integer
     running: integer - runs, also those that wait for anything but an earlier run of their job
     open_runs?: OpenRuns - while runs wait
+    hosts?: HostCounts
     attention: integer
     health: HealthCounts
   HealthCounts: map of integer - jobs, by HealthState
@@ -1471,6 +1716,9 @@ types:
     term: integer
     nodes: list of Member
     pauses: list of PauseInForce
+  HostEvent:
+    topic: only host
+    like: HostCounts
   ResetEvent:
     topic: only reset
   MergedEvent:
@@ -1491,6 +1739,9 @@ job_fields:
   placement?: any|leader|all or Placement
   depends_on?: list 0..DEPENDS_ON_MAX of Parent
   ping?: Ping
+  rollout?: Rollout
+  at_once?: integer 1.. or text
+  stop_after?: integer 1.. or text
 
 # Those that only answers have, or that have another form there.
 job_answers:
@@ -1522,6 +1773,10 @@ examples:
   Job: {id: job_01m83nfykj065bdd188gn904xm, name: report, schedule: "0 9 * * 1-5", timezone: Europe/Berlin, enabled: true, version: 1,
     executor: shell, config: {command: make -C /srv/report}, next_run: "2026-12-24T08:00:00.000Z"}
   Trigger: {force: true}
+  HostPatch: {draining: true}
+  NewHostToken: {name: web, names: "web-*", tags: {role: web}, uses: 50}
+  host: web-1
+  host_token: web
   Replay: {force: true}
   NewBackfill: {from: "2026-12-01T00:00:00Z", to: "2026-12-02T00:00:00Z"}
   NewCalendar: {timezone: Europe/Berlin, days: ["12-25", "12-26"]}

@@ -1,6 +1,7 @@
 #include "api/request/job_rights.h"
 
 #include "api/request/context.h"
+#include "api/request/host_rights.h"
 #include "api/request/job_scope.h"
 #include "base/json_members.h"
 #include "job/resource_scope.h"
@@ -86,6 +87,10 @@ enum status job_rights_check(const struct api *api, const struct caller *caller,
     const char *option = restricted_option(api, document);
     status = check_new_scope(caller, document, err);
     if (status == STATUS_OK)
+        status = host_rights_check(caller, stored, err);
+    if (status == STATUS_OK)
+        status = host_rights_check(caller, document, err);
+    if (status == STATUS_OK)
         status = check_unchanged(option != NULL ? option : restricted_option(api, stored), document, stored, err);
     cJSON_Delete(document);
     return status;
@@ -134,6 +139,11 @@ enum status job_rights_check_replay(const struct api *api, const struct caller *
     enum status status = check_scope(caller, document, "the run had a version of the job that is", err);
     if (status != STATUS_OK)
         return status;
+    const bool is_other =
+        overrides.size > 0 || !runs_the_same(document, present) || !is_same(document, present, "placement");
+    if (is_other &&
+        (host_rights_check(caller, document, err) != STATUS_OK || host_rights_check(caller, present, err) != STATUS_OK))
+        return error_wrap(err, "the run had another config or placement than the job has");
     if (executor_of(api, document) == NULL && !runs_the_same(document, present))
         return refuse_unknown_executor(err);
     if (check_unchanged(restricted_option(api, document), document, present, err) != STATUS_OK)

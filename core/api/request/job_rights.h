@@ -6,7 +6,8 @@
 
 /* The job stays in the caller's scope. If its old or new config has an option for administrators, such as the `user` of
  * a shell job, all others must keep config and placement: a new command would have that user's rights, on machines that
- * they choose. `text`: the normalised document; `stored`: the one that it replaces, or NULL. FORBIDDEN with a message.
+ * they choose. Both documents pass host_rights_check. `text`: the normalised document; `stored`: the one that it
+ * replaces, or NULL. FORBIDDEN with a message.
  */
 must_use enum status job_rights_check(const struct api *api, const struct caller *caller, struct bytes text,
                                       const cJSON *stored, struct error *err);

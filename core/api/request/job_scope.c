@@ -5,10 +5,10 @@
 #include "api/request/context.h"
 #include "history/run_json.h"
 
-/* The execution is the last parameter of both "/executions/:execution" and "/jobs/:job/executions/:execution". */
+/* In "/jobs/:job/executions/:execution" it is the second parameter. */
 enum status execution_parse(const struct route_match *match, struct id *ret, struct error *err)
 {
-    struct bytes text = match->params[match->param_count - 1];
+    struct bytes text = match->params[strstr(match->route->pattern, "/:job/") != NULL];
     if (id_parse(EXECUTION_ID_PREFIX, text.data, text.size, ret))
         return STATUS_OK;
     return error_set(err, STATUS_NOT_FOUND, "\"%.*s\" is not the id of a run: " EXECUTION_ID_PREFIX "... and 26 digits",

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/request/answer.h"
+#include "api/request/host_rights.h"
 #include "api/request/job_scope.h"
 #include "base/names.h"
 #include "job/notifier_scope.h"
@@ -108,7 +109,7 @@ static enum status check_tags(const struct resource_edit *edit, struct state_vie
     return status;
 }
 
-/* --- no config with an option for administrators reads the variable --- */
+/* --- no config reads the variable that the caller could not write --- */
 
 static enum status check_config(const struct resource_edit *edit, const cJSON *job, const cJSON *config,
                                 struct error *err)
@@ -119,6 +120,10 @@ static enum status check_config(const struct resource_edit *edit, const cJSON *j
     if (executor == NULL)
         return error_set(err, STATUS_EXECUTOR_UNKNOWN,
                          "this node does not have the executor of a job that reads the variable; ask one that has it");
+    if (host_rights_check(edit->caller, job, err) != STATUS_OK)
+        return error_set(err, STATUS_FORBIDDEN,
+                         "a job reads the variable \"%s\" on hosts that your token may not use; ask an administrator",
+                         edit->name);
     const char *option = plugin_schema_find_restricted(executor->schema, config);
     if (option == NULL)
         return STATUS_OK;

@@ -4,14 +4,14 @@
 
 #include "base/json.h"
 
-static const char *const columns[] = {
-    "id",      "job_id",     "job_name",     "job_version", "scheduled_time", "trigger",   "status",      "reason",
-    "node_id", "started_at", "completed_at", "duration_ms", "attempts",       "exit_code", "status_code", "error"};
-enum { COLUMN_COUNT = sizeof columns / sizeof columns[0] };
+static const char *const run_columns[] = {"id",           "job_id",      "job_name", "job_version", "scheduled_time",
+                                          "trigger",      "status",      "reason",   "node_id",     "started_at",
+                                          "completed_at", "duration_ms", "attempts", "exit_code",   "status_code",
+                                          "error",        NULL};
 
-void run_csv_header(struct buffer *out)
+void csv_header(const char *const *columns, struct buffer *out)
 {
-    for (int i = 0; i < COLUMN_COUNT; i++) {
+    for (int i = 0; columns[i] != NULL; i++) {
         buffer_append_string(out, i > 0 ? "," : "");
         buffer_append_string(out, columns[i]);
     }
@@ -85,15 +85,25 @@ static void append_cell(struct buffer *out, const cJSON *value)
         append_text(out, value->valuestring);
 }
 
-enum status run_csv_append(struct bytes json, struct buffer *out, struct error *err)
+enum status csv_append(const char *const *columns, struct bytes json, struct buffer *out, struct error *err)
 {
     cJSON *run = NULL;
     enum status status = json_parse(json.data, json.size, &run, err);
-    for (int i = 0; i < COLUMN_COUNT && status == STATUS_OK; i++) {
+    for (int i = 0; columns[i] != NULL && status == STATUS_OK; i++) {
         buffer_append_string(out, i > 0 ? "," : "");
         append_cell(out, cJSON_GetObjectItemCaseSensitive(run, columns[i]));
     }
     buffer_append_string(out, "\r\n");
     cJSON_Delete(run);
     return status;
+}
+
+void run_csv_header(struct buffer *out)
+{
+    csv_header(run_columns, out);
+}
+
+enum status run_csv_append(struct bytes json, struct buffer *out, struct error *err)
+{
+    return csv_append(run_columns, json, out, err);
 }

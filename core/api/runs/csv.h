@@ -9,5 +9,8 @@
 void run_csv_header(struct buffer *out);
 /* `json`: a run as the API shows it. */
 must_use enum status run_csv_append(struct bytes json, struct buffer *out, struct error *err);
+/* The same for other objects. `columns`: names of their members, NULL-terminated. */
+void csv_header(const char *const *columns, struct buffer *out);
+must_use enum status csv_append(const char *const *columns, struct bytes json, struct buffer *out, struct error *err);
 
 #endif

@@ -9,9 +9,11 @@ enum { OUTPUT_MAX = 4 << 20 }; /* of one answer: read on the event loop, and kep
 
 struct reading {
     struct id execution;
-    uint32_t attempt;          /* 0: output_find() sets the newest; still 0: the run has none yet */
-    uint32_t newest;           /* attempt of the run; 0: none yet */
-    char node[NODE_TEXT_SIZE]; /* the node that ran the attempt; "": unknown */
+    char host[HOST_NAME_TEXT_SIZE]; /* "": the run's own output, or that of its one host */
+    struct id stored;               /* the id under which a node keeps the output */
+    uint32_t attempt;               /* 0: output_find() sets the newest; still 0: the run has none yet */
+    uint32_t newest;                /* attempt of the run; 0: none yet */
+    char node[NODE_TEXT_SIZE];      /* the node that ran the attempt; "": unknown */
     bool is_open;
     bool has_attempt_ended; /* of an open run */
     bool is_in_record;      /* the record has the complete output, byte for byte */
@@ -25,7 +27,8 @@ struct reading {
     struct buffer marks; /* for lines: execute/output_marks.h; empty: unknown */
     bool is_asking_marks;
 };
-void reading_init(struct reading *reading); /* keeps what the caller asks for: execution, attempt, offset, limit */
+void reading_init(
+    struct reading *reading); /* keeps what the caller asks for: execution, host, attempt, offset, limit */
 void reading_deinit(struct reading *reading);
 
 /* Finds the run and where its output is. NOT_FOUND with a message. */
@@ -47,8 +50,9 @@ struct followers;
 struct followers *followers_new(struct api *api);  /* NULL: no memory */
 void followers_close(struct followers *followers); /* call it with api_close; accepts NULL */
 void followers_free(struct followers *followers);  /* accepts NULL */
+/* Ends the answers for runs on hosts that have ended, without waiting for the next look. */
+void followers_changes(struct followers *followers, const struct state_changes *changes);
 /* ?follow=true. Answers the request. `attempt` 0: all attempts, and `offset` counts through them. */
-void output_follow(struct api *api, const struct http_request *request, const struct id *execution, uint32_t attempt,
-                   uint64_t offset);
+void output_follow(struct api *api, const struct http_request *request, const struct reading *asked);
 
 #endif

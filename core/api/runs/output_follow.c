@@ -5,6 +5,7 @@
 #include "api/runs/output.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "api/request/answer.h"
 #include "api/request/bearer.h"
@@ -24,6 +25,7 @@ struct follower {
     struct scope scope; /* of the caller */
     uint64_t number;    /* for answers of other nodes, which may come after the end of the follower */
     struct id execution;
+    char host[HOST_NAME_TEXT_SIZE];
     uint32_t attempt;
     bool is_only_attempt;
     /* Position in the attempt. Until the first byte is sent, it may lie behind the end, and counts on into the next
@@ -175,6 +177,7 @@ static bool look(struct follower *follower)
                                 .attempt = follower->attempt,
                                 .offset = follower->at,
                                 .limit = OUTPUT_PIECE_MAX};
+    memcpy(reading->host, follower->host, sizeof reading->host);
     reading_init(reading);
     enum status status = output_find(api, reading, &err);
     if (status == STATUS_NOT_FOUND) {
@@ -226,6 +229,20 @@ static void on_drained(void *arg)
     arm(follower->all, 0);
 }
 
+void followers_changes(struct followers *all, const struct state_changes *changes)
+{
+    for (uint32_t i = 0; all->first != NULL && i < changes->count; i++) {
+        const struct state_change *change = &changes->items[i];
+        if (change->kind != CHANGE_CLOSED || !change->was_open || change->row.size > 0)
+            continue;
+        for (const struct follower *at = all->first; at != NULL; at = at->next)
+            if (id_compare(&at->execution, &change->execution) == 0) {
+                arm(all, 0);
+                return;
+            }
+    }
+}
+
 static void join(struct followers *all, struct follower *follower)
 {
     follower->next = all->first;
@@ -235,8 +252,7 @@ static void join(struct followers *all, struct follower *follower)
     all->count++;
 }
 
-void output_follow(struct api *api, const struct http_request *request, const struct id *execution, uint32_t attempt,
-                   uint64_t offset)
+void output_follow(struct api *api, const struct http_request *request, const struct reading *asked)
 {
     static const char headers[] = "Cache-Control: no-store\r\nX-Accel-Buffering: no\r\n"
                                   "Content-Security-Policy: sandbox\r\nX-Content-Type-Options: nosniff\r\n";
@@ -258,10 +274,11 @@ void output_follow(struct api *api, const struct http_request *request, const st
                                   .token = request->token,
                                   .scope = api->caller.scope,
                                   .number = ++all->numbers,
-                                  .execution = *execution,
-                                  .attempt = attempt > 0 ? attempt : 1,
-                                  .is_only_attempt = attempt > 0,
-                                  .at = offset};
+                                  .execution = asked->execution,
+                                  .attempt = asked->attempt > 0 ? asked->attempt : 1,
+                                  .is_only_attempt = asked->attempt > 0,
+                                  .at = asked->offset};
+    memcpy(follower->host, asked->host, sizeof follower->host);
     bearer_keep(api, request, &follower->bearer);
     struct http_stream stream = {.drained = on_drained,
                                  .closed = on_closed,

@@ -43,12 +43,15 @@ static enum status parse_format(const struct http_request *request, struct readi
 static enum status parse_query(const struct http_request *request, struct reading *ret, bool *ret_follow,
                                struct error *err)
 {
-    static const char *const known[] = {"attempt", "offset", "limit", "follow", "format", "after", "consistent", NULL};
+    static const char *const known[] = {"attempt", "offset", "limit",      "follow", "format",
+                                        "after",   "host",   "consistent", NULL};
     int64_t attempt = 0, offset = 0, limit = OUTPUT_DEFAULT;
     bool has_limit = false;
     enum status status = query_check(request, known, err);
     if (status == STATUS_OK)
         status = parse_format(request, ret, err);
+    if (status == STATUS_OK)
+        status = query_text(request, "host", ret->host, sizeof ret->host, err);
     if (status == STATUS_OK)
         (void)query_int(request, "attempt", 1, UINT32_MAX, &attempt, &status, err);
     if (status == STATUS_OK)
@@ -252,7 +255,7 @@ static void handle_execution_output(void *arg, const struct http_request *reques
         return;
     }
     if (follow) {
-        output_follow(api, request, &reading->execution, reading->attempt, reading->offset);
+        output_follow(api, request, reading);
         reading_free(reading);
         return;
     }

@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "api/request/context.h"
+#include "history/host_runs.h"
 #include "history/run_json.h"
+#include "hub/hub.h"
 
 enum { RECORD_MAX = 1 << 20 };
 
@@ -83,6 +85,64 @@ static void describe_finished(struct reading *reading, struct bytes record)
     cJSON_Delete(json);
 }
 
+/* --- runs on hosts --- */
+
+struct attempt_search {
+    uint32_t attempt;
+    struct host_run found; /* host 0: none */
+};
+
+/* A run that moves counts its attempts over all its hosts, and each host keeps the number of its newest one. */
+static bool find_attempt(void *arg, const struct host_run *run)
+{
+    struct attempt_search *search = arg;
+    if (run->attempt >= search->attempt && (search->found.host == 0 || run->attempt < search->found.attempt))
+        search->found = *run;
+    return true;
+}
+
+static enum status describe_one_host(struct state_view *view, struct reading *reading, struct error *err)
+{
+    struct attempt_search search = {.attempt = reading->attempt};
+    struct rollout_row rollout;
+    enum status status = state_get_rollout(view, &reading->execution, &rollout, err);
+    if (status != STATUS_OK)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    if (!rollout.is_all)
+        status = state_walk_host_runs(view, &reading->execution, 0, find_attempt, &search, err);
+    reading->stored = host_output_id(&reading->execution, search.found.host);
+    note_node(reading, search.found.node);
+    return status;
+}
+
+static enum status describe_named_host(struct state_view *view, struct reading *reading, struct error *err)
+{
+    struct output_group group;
+    struct host_run run;
+    enum status status = host_run_find(view, &reading->execution, reading->host, &run, err);
+    if (status != STATUS_OK)
+        return status;
+    reading->stored = host_output_id(&reading->execution, run.host);
+    note_node(reading, run.node);
+    reading->is_open = reading->is_open && run.phase != HOST_ENDED;
+    reading->newest = run.is_packed ? 1 : run.attempt;
+    if (reading->attempt == 0)
+        reading->attempt = reading->newest;
+    reading->has_attempt_ended = reading->attempt < run.attempt || (run.attempt > 0 && !host_run_is_sent(&run));
+    reading->is_in_record = false;
+    buffer_clear(&reading->record);
+    if (run.group == 0 || reading->attempt != reading->newest || host_run_is_sent(&run))
+        return STATUS_OK;
+    status = state_get_output_group(view, &reading->execution, run.group, &group, err);
+    if (status == STATUS_OK) {
+        output_group_text(&group, &reading->record);
+        reading->is_in_record = !group.is_truncated;
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- any run --- */
+
 enum status output_find(struct api *api, struct reading *reading, struct error *err)
 {
     static struct open_run open;
@@ -91,6 +151,8 @@ enum status output_find(struct api *api, struct reading *reading, struct error *
     enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
     if (status != STATUS_OK)
         return status;
+    const uint32_t asked = reading->attempt;
+    reading->stored = reading->execution;
     status = state_get_open(&view, &reading->execution, &open, err);
     if (status == STATUS_OK) {
         describe_open(reading, &open);
@@ -99,8 +161,16 @@ enum status output_find(struct api *api, struct reading *reading, struct error *
         if (status == STATUS_OK)
             describe_finished(reading, row.json);
     }
+    if (status == STATUS_NOT_FOUND) {
+        status = execution_missing(&reading->execution, err);
+    } else if (status == STATUS_OK && reading->host[0] != '\0') {
+        reading->attempt = asked;
+        status = describe_named_host(&view, reading, err);
+    } else if (status == STATUS_OK) {
+        status = describe_one_host(&view, reading, err);
+    }
     state_view_end(&view);
-    return status == STATUS_NOT_FOUND ? execution_missing(&reading->execution, err) : status;
+    return status;
 }
 
 void output_take_record(struct reading *reading)
@@ -126,7 +196,7 @@ enum status output_read_here(struct api *api, struct reading *reading, struct er
 {
     enum status status = STATUS_NOT_FOUND;
     if (reading->attempt > 0)
-        status = runner_output(api->config.runner, &reading->execution, reading->attempt, reading->offset,
+        status = runner_output(api->config.runner, &reading->stored, reading->attempt, reading->offset,
                                (size_t)reading->limit, &reading->out, &reading->total, &reading->is_complete, err);
     if (status != STATUS_NOT_FOUND)
         return status;
@@ -141,14 +211,13 @@ enum status output_read_marks(struct api *api, struct reading *reading)
     struct error ignored; /* the lines then have no times */
     enum status status = STATUS_NOT_FOUND;
     if (reading->attempt > 0)
-        status =
-            runner_output_marks(api->config.runner, &reading->execution, reading->attempt, &reading->marks, &ignored);
+        status = runner_output_marks(api->config.runner, &reading->stored, reading->attempt, &reading->marks, &ignored);
     return status == STATUS_NOT_FOUND && is_elsewhere(api, reading) ? STATUS_NOT_FOUND : STATUS_OK;
 }
 
 struct output_range output_marks_range(const struct reading *reading)
 {
-    return (struct output_range){.execution = reading->execution,
+    return (struct output_range){.execution = reading->stored,
                                  .attempt = reading->attempt,
                                  .offset = OUTPUT_MARKS_AT,
                                  .size_max = OUTPUT_PIECE_MAX};
@@ -157,7 +226,7 @@ struct output_range output_marks_range(const struct reading *reading)
 struct output_range output_next_range(const struct reading *reading)
 {
     uint64_t left = reading->limit - reading->out.size;
-    return (struct output_range){.execution = reading->execution,
+    return (struct output_range){.execution = reading->stored,
                                  .attempt = reading->attempt,
                                  .offset = reading->offset + reading->out.size,
                                  .size_max = (uint32_t)(left < OUTPUT_PIECE_MAX ? left : OUTPUT_PIECE_MAX)};

@@ -1,0 +1,43 @@
+/* What all requests share that change hosts, their tokens or a rollout. Loop thread. */
+#ifndef CHRONOS_API_HOSTS_CHANGE_H
+#define CHRONOS_API_HOSTS_CHANGE_H
+
+#include "api/request/audit_entry.h"
+#include "hub/hub.h"
+#include "job/read_member.h"
+#include "state/hosts/read.h"
+
+struct host_change {
+    /* For `build` only: */
+    const struct http_request *request;
+    const struct route_match *match;
+    struct fields body; /* its errors refuse the request */
+    struct buffer *command;
+    struct audit_entry audit;
+    /* From `build` to `answer`: */
+    struct api *api;
+    const struct host_change_type *type;
+    char name[HOST_NAME_TEXT_SIZE];
+    struct id execution;
+    char secret[LINK_TOKEN_TEXT_SIZE];
+    uint32_t kept, removed;
+};
+
+struct host_change_type {
+    const char *const *query, *const *fields; /* those that it takes; NULL: none */
+    /* Writes the command. The view has everything that was committed before the request. */
+    enum status (*build)(struct host_change *change, struct state_view *view, struct error *err);
+    /* Writes the body after the command has taken effect; NULL: it has none. */
+    enum status (*answer)(const struct host_change *change, struct state_view *view, struct buffer *out,
+                          struct error *err);
+    int http_status;
+    const char *refusal; /* the message if apply refuses the command */
+};
+
+/* The handler of routes whose `data` is a host_change_type. */
+void host_change_handle(void *arg, const struct http_request *request, const struct route_match *match);
+/* Sets `audit`. The texts are JSON objects; NULL: nothing. */
+void host_change_audit(struct host_change *change, const char *action, const struct audit_target *target,
+                       const struct buffer *before, const struct buffer *after);
+
+#endif

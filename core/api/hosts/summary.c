@@ -1,0 +1,142 @@
+/* Counts and warnings from the table of hosts in memory. */
+#include "api/hosts/hosts.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "state/hosts/match.h"
+#include "state/rows/members.h"
+#include "state/selection.h"
+
+enum {
+    LOST_TOGETHER_MS = 60000, /* between one loss and the next */
+    LOST_ENTRIES_MAX = 20,
+    LOST_NAMES_MAX = 10,
+    COMPARISONS_MAX = 100000, /* of names with patterns, for a warning */
+};
+
+void hosts_append_counts(const struct api *api, const struct scope *scope, struct buffer *out)
+{
+    struct json_writer w = json_writer_on(out);
+    struct host_counts counts;
+    host_table_count(&api->indexes.hosts, scope, &counts);
+    if (counts.all == 0)
+        return;
+    buffer_append_string(out, ",\"hosts\":");
+    json_object_begin(&w);
+    host_counts_write(&counts, &w);
+    json_object_end(&w);
+}
+
+/* --- lost hosts --- */
+
+static int by_loss(const void *a, const void *b)
+{
+    const struct host_entry *x = *(const struct host_entry *const *)a, *y = *(const struct host_entry *const *)b;
+    return x->since_ms != y->since_ms ? (x->since_ms < y->since_ms ? 1 : -1) : strcmp(x->name, y->name);
+}
+
+static void write_lost(const struct host_entry *const *hosts, uint32_t count, struct json_writer *w)
+{
+    json_object_begin(w);
+    json_key(w, "since");
+    json_time(w, hosts[count - 1]->since_ms);
+    json_member_int(w, "count", count);
+    json_key(w, "hosts");
+    json_array_begin(w);
+    for (uint32_t i = 0; i < count && i < LOST_NAMES_MAX; i++)
+        json_string(w, hosts[i]->name);
+    json_array_end(w);
+    json_object_end(w);
+}
+
+static void write_losses(const struct host_entry **lost, uint32_t count, struct buffer *out)
+{
+    struct json_writer w = json_writer_on(out);
+    qsort(lost, count, sizeof *lost, by_loss);
+    buffer_append_string(out, ",\"lost_hosts\":");
+    json_array_begin(&w);
+    for (uint32_t first = 0, end = 1, entries = 0; first < count && entries < LOST_ENTRIES_MAX; end++) {
+        if (end < count && lost[end - 1]->since_ms - lost[end]->since_ms <= LOST_TOGETHER_MS)
+            continue;
+        write_lost(lost + first, end - first, &w);
+        first = end;
+        entries++;
+    }
+    json_array_end(&w);
+}
+
+void hosts_append_lost(const struct api *api, const struct scope *scope, struct buffer *out)
+{
+    const struct map *entries = &api->indexes.hosts.entries;
+    const struct host_entry *host, **lost = malloc((entries->count + 1) * sizeof *lost);
+    uint32_t count = 0, seen = 0;
+    if (lost == NULL) {
+        out->failed = STATUS_NO_MEMORY;
+        return;
+    }
+    for (uint32_t cursor = 0; (host = map_next(entries, &cursor)) != NULL;) {
+        if (!scope_sees_host(scope, host->scopes))
+            continue;
+        seen++;
+        if (host->state == HOST_STATE_LOST && !host->is_draining)
+            lost[count++] = host;
+    }
+    if (seen > 0)
+        write_losses(lost, count, out);
+    free(lost);
+}
+
+/* --- warnings of a job --- */
+
+/* How near the best host comes to running the job. */
+enum fit { FIT_NONE, FIT_PLACEMENT, FIT_EXECUTOR, FIT_ALL };
+
+static enum fit fit_of(const struct host_entry *host, const struct job_spec *spec, const char *user)
+{
+    if (!host_patterns_match(spec->rules.hosts, host->name) ||
+        (spec->rules.hosts_for.size > 0 && !host_serves_scope(host->scopes, spec->rules.hosts_for)))
+        return FIT_NONE;
+    for (uint32_t i = 0; i < spec->node_tag_count; i++)
+        if (!texts_have(host->tags, spec->node_tags[i]))
+            return FIT_NONE;
+    if (host->executors.size > 0 && !texts_have(host->executors, spec->executor))
+        return FIT_PLACEMENT;
+    return user == NULL || host->users.size == 0 || texts_have(host->users, user) ? FIT_ALL : FIT_EXECUTOR;
+}
+
+static enum fit best_fit(const struct host_table *table, const struct job_spec *spec, const char *user)
+{
+    const struct host_entry *host;
+    enum fit best = FIT_NONE;
+    if ((uint64_t)table->entries.count * texts_count(spec->rules.hosts) > COMPARISONS_MAX)
+        return FIT_ALL;
+    for (uint32_t cursor = 0; best != FIT_ALL && (host = map_next(&table->entries, &cursor)) != NULL;) {
+        const enum fit fit = fit_of(host, spec, user);
+        best = fit > best ? fit : best;
+    }
+    return best;
+}
+
+void hosts_warn(const struct api *api, const struct job_document *job, const struct team *team,
+                struct job_warnings *warnings)
+{
+    const struct job_spec *spec = &job->spec;
+    if (!job_runs_on_hosts(&spec->rules))
+        return;
+    cJSON *config =
+        strcmp(spec->executor, "shell") == 0 ? document_member_parse(buffer_bytes(&job->text), "config") : NULL;
+    const char *user = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "user"));
+    if (config != NULL && user == NULL && team != NULL && team->user[0] != '\0')
+        user = team->user;
+    const enum fit fit = best_fit(&api->indexes.hosts, spec, user);
+    if (fit == FIT_NONE)
+        job_warnings_add(warnings, "/placement", "no host matches; compare it with chronosctl host list");
+    else if (fit == FIT_PLACEMENT)
+        job_warnings_add(warnings, "/executor", "no matching host has \"%s\" in its agent.yaml", spec->executor);
+    else if (fit == FIT_EXECUTOR)
+        job_warnings_add(warnings, "/config/user", "no matching host allows \"%s\" in its agent.yaml", user);
+    if (team != NULL && team->node_tag_count > 0)
+        job_warnings_add(warnings, "/placement", "node_tags of the team \"%s\" have no effect on hosts", team->name);
+    cJSON_Delete(config);
+}
