@@ -187,6 +187,8 @@ agents:
   #address: 0.0.0.0:7100
   # Where agents reach this node, or the load balancer in front of all nodes.
   #public_address: chronos-1.example.org:7100
+  # For `chronos agent join --local`. The service of the package sets it.
+  #socket: /run/chronos/agents.sock
   #max_connections: 16384
 
 secrets:

@@ -56,12 +56,18 @@ void admission_begin(struct hub *hub, struct agent *agent, const struct link_mes
         agent_wake(hub, agent);
 }
 
+static uint32_t callers_max(const struct hub *hub)
+{
+    uint32_t share = hub->config.max_connections / 4 + 16;
+    return share < HUB_CALLERS_MAX ? share : HUB_CALLERS_MAX;
+}
+
 /* This node may not have applied the token or the join yet, so a refusal for good needs a current state. */
 static void refuse_for_good(struct hub *hub, struct agent *agent, enum link_refusal_code code, const char *text)
 {
     if (agent->is_confirmed) {
         agent_refuse(hub, agent, code, text);
-    } else if (hub->strangers >= HUB_STRANGERS_MAX) {
+    } else if (hub->strangers >= callers_max(hub) / 2) {
         agent_refuse(hub, agent, LINK_REFUSED_BUSY, "too many unknown agents call this node");
     } else {
         agent_set_stage(hub, agent, AGENT_CONFIRMING);
@@ -89,6 +95,8 @@ static void judge_join(struct hub *hub, struct agent *agent)
     } else if (verdict == JOIN_DONE) {
         agent_set_stage(hub, agent, AGENT_JOINED);
         agent_send_welcome(hub, agent, LINK_JOINED);
+        if (hub->strangers > callers_max(hub) / 4) /* a host must not fill the places by repeating its join */
+            channel_close(&hub->channels, agent->channel);
     } else if (verdict == JOIN_POSSIBLE && agent_may_change(hub, agent)) {
         agent_set_stage(hub, agent, AGENT_JOINING);
         lane_add(hub, LANE_JOIN, &agent->place);
@@ -179,7 +187,7 @@ void admission_judge(struct hub *hub, struct agent *agent)
     enum link_refusal_code obstacle = hub_obstacle(hub, 0, &text);
     if (obstacle != 0)
         agent_refuse(hub, agent, obstacle, text);
-    else if (hub->channels.all.count - hub->links > HUB_STRANGERS_MAX + hub->config.max_connections / 8)
+    else if (hub->channels.all.count - hub->links > callers_max(hub))
         agent_refuse(hub, agent, LINK_REFUSED_BUSY, "too many agents call this node at once");
     else if (hub_session(hub) == 0)
         agent_refuse(hub, agent, LINK_REFUSED_ELSEWHERE, "this node is starting");

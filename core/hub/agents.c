@@ -24,6 +24,11 @@ static const uint8_t next_stages[] = {
     [AGENT_GONE] = 0,
 };
 
+static bool is_stranger(enum agent_stage stage)
+{
+    return stage == AGENT_CONFIRMING || stage == AGENT_JOINED;
+}
+
 static bool is_link(enum agent_stage stage)
 {
     return stage == AGENT_ANNOUNCING || stage == AGENT_SERVED;
@@ -34,7 +39,7 @@ void agent_set_stage(struct hub *hub, struct agent *agent, enum agent_stage stag
     assert((next_stages[agent->stage] & 1u << stage) != 0);
     hub->stats.hosts += (uint32_t)((stage == AGENT_SERVED) - (agent->stage == AGENT_SERVED));
     hub->links += (uint32_t)(is_link(stage) - is_link(agent->stage));
-    hub->strangers += (uint32_t)((stage == AGENT_CONFIRMING) - (agent->stage == AGENT_CONFIRMING));
+    hub->strangers += (uint32_t)(is_stranger(stage) - is_stranger(agent->stage));
     agent->stage = stage;
 }
 

@@ -133,7 +133,8 @@ static bool supply(struct hub *hub, struct held *held, const struct host_run *ru
 {
     const struct agent *agent = held->agent;
     int64_t start_within_ms = run->latest_start_ms - cluster_now_ms(hub->config.cluster);
-    if (id_compare(&run->incarnation, &agent->incarnation) != 0 || run->phase == HOST_RUNNING) {
+    bool has_started = run->phase == HOST_RUNNING || (run->phase == HOST_UNKNOWN && run->started_ms != 0);
+    if (id_compare(&run->incarnation, &agent->incarnation) != 0 || has_started) {
         bool is_same_boot = memcmp(&run->incarnation, &agent->incarnation, HUB_INCARNATION_BOOT_SIZE) == 0;
         if (run->is_movable && is_same_boot && hub->now_ms - agent->opened_ms < LINK_SILENCE_MS)
             return false; /* its supervisor may live until the lease ends */

@@ -209,9 +209,10 @@ static void on_lease(void *arg, int64_t until_ms)
 static void on_reload(void *arg)
 {
     struct hub *hub = arg;
+    struct cluster_status status;
     hub->runner.reload(hub->runner.arg);
-    for (int kind = 0; kind < LANE_COUNT; kind++)
-        hub->lanes[kind].index = 0; /* no link waits for it any more */
+    cluster_status_get(hub->config.cluster, &status);
+    hub->applied_index = status.applied_index;
     agents_refuse_all(hub, LINK_REFUSED_ELSEWHERE, "this node was behind its cluster");
     hub_keys_changed(hub);
 }

@@ -10,7 +10,7 @@
 enum {
     HUB_TICK_MS = 250,
     HUB_LEADERLESS_MS = 5000, /* then the node sends its agents elsewhere */
-    HUB_STRANGERS_MAX = 1024, /* links whose key the state does not know yet */
+    HUB_CALLERS_MAX = 2048,   /* connections that are not judged yet, or are joining */
     /* Log entries that one host can cause by hellos and facts: a burst, then one in so many ms. */
     HUB_CHANGES_BURST = 20,
     HUB_CHANGE_EVERY_MS = 2000,
@@ -110,7 +110,7 @@ struct hub {
 
     struct hub_queue agents, due;
     struct map by_number, by_serial; /* by_serial: the newest link of each host */
-    uint32_t strangers, links;       /* CONFIRMING; ANNOUNCING or SERVED */
+    uint32_t strangers, links;       /* CONFIRMING or JOINED; ANNOUNCING or SERVED */
     uint64_t applied_index;          /* up to which the hub has seen the changes */
     struct lane lanes[LANE_COUNT];
     struct cached_assignment assignment;

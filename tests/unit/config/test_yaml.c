@@ -324,7 +324,7 @@ static void test_messages_are_safe_to_print(void **state)
     assert_refused("\"a\\x1b[31m\\nb\": 1\n",
                    "chronos.yaml:1: a?[31m?b: unknown key; known here are: cluster, server, storage, plugins, "
                    "executors, "
-                   "scheduler, output, metrics, tracing, logging, auth, backup, secrets, security");
+                   "scheduler, output, metrics, tracing, logging, auth, backup, agents, secrets, security");
     char text[600];
     (void)snprintf(text, sizeof text, "cluster:\n  node_id: \"%0100d\xc3\xa4\"\n", 0);
     assert_refused(text, "chronos.yaml:2: cluster.node_id: is longer than 63 bytes");
@@ -358,7 +358,7 @@ static void test_unknown_keys_name_the_nearest_and_the_place(void **state)
         {"election_timeout: 1s\n",
          "chronos.yaml:1: election_timeout: unknown key; \"election_timeout\" belongs under cluster.raft"},
         {"server:\n  address: a\n",
-         "chronos.yaml:2: server.address: unknown key; \"address\" belongs under cluster.raft or server.http"},
+         "chronos.yaml:2: server.address: unknown key; \"address\" belongs under cluster.raft or server.http or agents"},
         {"raft: {}\n", "chronos.yaml:1: raft: unknown key; \"raft\" belongs under cluster"},
         {"server: {logging: {}}\n", "chronos.yaml:1: server.logging: unknown key; \"logging\" belongs under the top "
                                     "level"},
@@ -371,9 +371,9 @@ static void test_unknown_keys_name_the_nearest_and_the_place(void **state)
                                          "write "
                                          "\"raft:\" and below it, indented, \"address:\""},
         {"\"*\": {}\n", "chronos.yaml:1: *: unknown key; known here are: cluster, server, storage, plugins, executors, "
-                        "scheduler, output, metrics, tracing, logging, auth, backup, secrets, security"},
+                        "scheduler, output, metrics, tracing, logging, auth, backup, agents, secrets, security"},
         {"\"\": {}\n", "chronos.yaml:1: unknown key; known here are: cluster, server, storage, plugins, executors, "
-                       "scheduler, output, metrics, tracing, logging, auth, backup, secrets, security"},
+                       "scheduler, output, metrics, tracing, logging, auth, backup, agents, secrets, security"},
         {"Cluster: {}\n", "chronos.yaml:1: Cluster: unknown key; did you mean \"cluster\"?"},
     };
     assert_all_refused(refusals, COUNT(refusals));

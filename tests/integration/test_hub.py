@@ -1,0 +1,193 @@
+# ctest: once
+"""The node's side of the links to agents, against chronos-swarm: a host that lies gains nothing."""
+import re
+import socket
+import tempfile
+import unittest
+from pathlib import Path
+
+from harness import Node, TestCase, wait_for
+from members import Cluster
+from swarm import Swarm
+
+LISTENS = 'agents: {address: "127.0.0.1:0"}\n'
+
+
+def token(node, name, **fields):
+    def create():
+        answer = node.post("/api/v1/host-tokens", {"name": name, "names": f"{name}-*", "uses": 100, **fields})
+        assert answer.status in (201, 503), answer  # 503: the cluster is still making its key
+        return answer.json.get("token")
+    return wait_for(create, "a token")
+
+
+def host(node, name):
+    return node.get(f"/api/v1/hosts/{name}").json
+
+
+def run_on(node, name, hosts, **placement):
+    node.create(name=name, schedule="@manually", command="true", placement={"hosts": [hosts], **placement})
+    return node.trigger(name)["id"]
+
+
+def log_index(node):
+    return node.metric("chronos_raft_commit_index")
+
+
+def agents_address(node):
+    return re.search(r'public_address="?([0-9.:]+)', node.log())[1]
+
+
+def refusal(word, **options):
+    with Swarm(word, once=True, **options) as swarm:
+        return swarm.event("refusal")["code"]
+
+
+class OneNode(TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = Node(config=LISTENS).start()
+        cls.addClassCleanup(cls.node.close)
+
+    def test_a_round_runs_once_on_each_host(self):
+        with Swarm(token(self.node, "round"), prefix="round-", hosts=20) as swarm:
+            swarm.reach(up=20)
+            run = self.node.ended(run_on(self.node, "round", "round-*", all=True))
+            self.assertEqual((run["status"], run["hosts"]["success"]), ("success", 20))
+            self.assertEqual(swarm.reach(acknowledged=20).counts["assigned"], 20)
+
+    def test_a_token_fixes_names_and_uses(self):
+        word = token(self.node, "few", uses=1)
+        self.assertEqual(refusal(word, prefix="db-"), "name")
+        with Swarm(word, prefix="few-") as swarm:
+            swarm.reach(up=1)
+            before = log_index(self.node)
+            self.assertEqual(refusal(word, prefix="few-x"), "token")
+            self.assertEqual(refusal(token(self.node, "thief", names="*"), prefix="few-", key="other"), "name")
+            self.assertEqual(log_index(self.node), before + 1)  # the second token
+
+    def test_the_key_names_the_host_and_is_bound_to_its_machine(self):
+        word = token(self.node, "id")
+        with Swarm(word, prefix="id-", claim="db-1", once=True) as first:
+            self.assertEqual(first.event("welcome")["host"], "id-1")
+            self.assertEqual(refusal(word, prefix="id-", joined=True, key="other"), "unknown_key")
+            self.assertEqual(refusal(word, prefix="id-", joined=True, machine="clone"), "machine")
+            self.assertEqual(refusal(word, prefix="id-", joined=True, boot="clone"), "duplicate")
+            self.assertEqual(refusal(word, prefix="id-", joined=True, level=0), "level")
+            self.assertEqual(first.reach(up=1).counts["closed"], 0)
+            with Swarm(word, prefix="id-", joined=True) as second:
+                second.reach(up=1)
+                first.event("refusal", code="superseded")
+
+    def test_a_report_on_a_foreign_run_changes_nothing(self):
+        with Swarm(token(self.node, "own"), prefix="own-", hold=True, exit_code=3) as owner, \
+                Swarm(token(self.node, "liar"), prefix="liar-") as liar:
+            owner.reach(up=1), liar.reach(up=1)
+            run = run_on(self.node, "own", "own-1")
+            owner.reach(assigned=1)
+            liar.order(f"report {run} 1")
+            self.node.ended(run_on(self.node, "liar", "liar-1"))  # its link has delivered the lie
+            owner.order("finish")
+            self.assertEqual(self.node.ended(run)["exit_code"], 3)
+
+    def test_an_attempt_survives_a_new_link_and_can_be_cancelled(self):
+        with Swarm(token(self.node, "again"), prefix="again-", hold=True) as swarm:
+            swarm.reach(up=1)
+            run = run_on(self.node, "again", "again-1")
+            swarm.reach(assigned=1).order("drop")
+            swarm.reach(links=2, resumed=1)
+            self.node.post(f"/api/v1/executions/{run}/cancel")
+            self.assertEqual(self.node.ended(run)["status"], "cancelled")
+            self.assertEqual(swarm.reach(acknowledged=1).counts["assigned"], 1)
+
+    def test_an_attempt_is_never_sent_to_another_journal(self):
+        word = token(self.node, "wiped")
+        with Swarm(word, prefix="wiped-", hold=True) as swarm:
+            swarm.reach(up=1)
+            run = run_on(self.node, "wiped", "wiped-1")
+            swarm.reach(assigned=1)
+        with Swarm(word, prefix="wiped-", journal="new") as swarm:
+            self.assertEqual(self.node.ended(run)["status"], "lost")
+            self.assertEqual(swarm.reach(up=1).counts["assigned"], 0)
+
+    def test_floods_reach_neither_the_log_nor_other_hosts(self):
+        with Swarm(token(self.node, "flood", tags={"role": "web"}), prefix="flood-") as liar, \
+                Swarm(token(self.node, "calm"), prefix="calm-") as calm:
+            liar.reach(up=1), calm.reach(up=1)
+            before, lines = log_index(self.node), self.node.log().count("\n")
+            for kind in ("beats", "reports", "facts"):
+                liar.order(f"flood {kind}")
+                liar.reach(flooded=liar.counts["flooded"] + 2000)
+                self.assertEqual(self.node.ended(run_on(self.node, f"calm-{kind}", "calm-1"))["status"], "success")
+            self.assertEqual(host(self.node, "flood-1")["tags"], {"role": "web"})
+            self.assertLess(log_index(self.node) - before, 100)
+            self.assertLess(self.node.log().count("\n") - lines, 20)
+
+    def test_garbage_ends_only_its_connection(self):
+        word = token(self.node, "junk")
+        address, port = agents_address(self.node).split(":")
+        with socket.create_connection((address, port)), socket.create_connection((address, port)) as browser:
+            browser.sendall(b"GET / HTTP/1.1\r\n\r\n")
+            with Swarm(word, prefix="junk-") as swarm:
+                swarm.reach(up=1).order("garbage")
+                swarm.event("refusal", code="protocol")
+                swarm.reach(links=2)
+
+    def test_a_host_cannot_fill_the_log_by_reconnecting(self):
+        with Swarm(token(self.node, "flap"), prefix="flap-") as swarm:
+            def is_refused():
+                if swarm.counts.get("up") and swarm.counts["closed"] == len(drops):
+                    drops.append(swarm.order("drop"))
+                return any(event.get("code") == "busy" for event in swarm.events)
+            drops = []
+            wait_for(is_refused, "the limit of hellos")
+
+    def test_a_removed_host_is_told(self):
+        with Swarm(token(self.node, "gone"), prefix="gone-") as swarm:
+            swarm.reach(up=1)
+            self.assertEqual(self.node.delete("/api/v1/hosts/gone-1").status, 204)
+            swarm.event("refusal", code="removed")
+            swarm.event("refusal", code="unknown_key")
+
+
+class Keys(TestCase):
+    def test_rotation_sealing_and_the_limit_of_connections(self):
+        with tempfile.TemporaryDirectory() as folder:
+            keys = Path(folder) / "keys"
+            keys.write_text("11" * 32)
+            config = f'agents: {{address: "127.0.0.1:0", max_connections: 2, socket: {folder}/s}}\nsecrets: {{key_file: {keys}}}\n'
+            with Node(config=config) as node:
+                word = token(node, "key")
+                with Swarm(word, prefix="key-") as linked:
+                    old = linked.event("welcome")["pin"]
+                    new = node.post("/api/v1/host-key/rotate").json["digest"].removeprefix("sha256:")[:8]
+                    self.assertNotEqual(new, old)
+                    linked.event("update", pin=new)
+                    with Swarm(word, prefix="key-away") as away:
+                        self.assertEqual(away.event("welcome")["pin"], new)
+                        self.assertEqual(refusal(None, socket=f"{folder}/s", prefix="local-"), "busy")
+                    self.assertIsNone(host(node, "local-1")["token"])
+                    node.stop()
+                    linked.event("refusal", code="elsewhere")
+                keys.write_text("22" * 32)
+                node.start()
+                wait_for(lambda: "cannot open the cluster key" in node.log(), "the node to miss the sealing key")
+
+
+class Failover(TestCase):
+    def test_agents_of_a_killed_node_keep_their_runs(self):
+        with Cluster(extra=LISTENS) as cluster:
+            wait_for(lambda: len(cluster.leader().get("/api/v1/host-key").json["addresses"]) == 3, "three addresses")
+            dying, other = cluster.leader(), cluster.followers()[0]
+            with Swarm(token(dying, "web"), prefix="web-", hosts=6, hold=True) as swarm:
+                swarm.reach(up=6)
+                run = run_on(other, "web", "web-*", all=True)
+                swarm.reach(assigned=6)
+                dying.kill9()
+                swarm.reach(resumed=1, up=6).order("finish")
+                self.assertEqual(other.ended(run)["hosts"]["success"], 6)
+                self.assertEqual(swarm.reach(acknowledged=6).counts["assigned"], 6)
+
+
+if __name__ == "__main__":
+    unittest.main()
