@@ -18,7 +18,7 @@ from pathlib import Path
 from harness import DEADLINE_S, wait_for
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the key of elements in WebDriver's JSON
-KEYS = {"Enter": "\ue007", "Tab": "\ue004", "Escape": "\ue00c", "Right": "\ue014", "Left": "\ue012", "Space": " "}
+KEYS = {"Enter": "\ue007", "Tab": "\ue004", "Escape": "\ue00c", "Right": "\ue014", "Left": "\ue012", "Space": " ", "PageDown": "\ue00f"}
 ARGUMENTS = ["--disable-gpu", "--disable-quic", "--disable-dev-shm-usage", "--no-first-run", "--disable-background-networking",
              "--disable-component-update", "--disable-sync", "--disable-extensions", "--hide-scrollbars", "--lang=en",
              "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]

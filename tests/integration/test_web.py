@@ -307,7 +307,7 @@ class Page(PageCase):
             page = self.show(node, "new")
             page.write("Name", "report")
             page.write("Command", "true")
-            page.press("More: tags, nodes, calendars, locks, other jobs")
+            page.press("More: tags, nodes, hosts, calendars, locks, other jobs")
             page.write("Tags", "team")
             page.sees('"team" is not a tag')
             page.write("Tags", "team=backend")

@@ -153,10 +153,10 @@ export async function call(method, path, body, options = {}) {
 /**
  * The newest answer to a GET, and what went wrong with the last try. An old answer stays while a new one is on its way.
  * @param {string | null} path null asks nothing
- * @param {{topics?: string[], id?: string}} [changes] the events after which it asks again; `id`: only those of this run
+ * @param {{topics?: string[], id?: string, everyMs?: number}} [changes] the events after which it asks again; `id`: only those of this run; `everyMs`: and without any
  */
 export function useApi(path, changes = {}) {
-  const {topics = ["job", "run"], id} = changes;
+  const {topics = ["job", "run"], id, everyMs = 30000} = changes;
   const [state, setState] = useState({path: null, data: null, error: null});
   const wanted = topics.join();
   useEffect(() => {
@@ -184,7 +184,7 @@ export function useApi(path, changes = {}) {
     };
     load();
     listeners.add(listener);
-    const timer = setInterval(load, 30000);
+    const timer = setInterval(load, everyMs);
     document.addEventListener("visibilitychange", load);
     return () => {
       stop.abort();
@@ -192,7 +192,7 @@ export function useApi(path, changes = {}) {
       clearInterval(timer);
       document.removeEventListener("visibilitychange", load);
     };
-  }, [path, wanted, id]);
+  }, [path, wanted, id, everyMs]);
   if (state.path === path) return state;
   const isSameList = state.path?.split("?")[0] === path?.split("?")[0];
   return {path, data: isSameList ? state.data : null, error: null};
@@ -209,7 +209,7 @@ async function listen(signal) {
   signal.addEventListener("abort", end);
   let timer = 0;
   try {
-    const response = await send("GET", "events?every=1s", {signal: stop.signal});
+    const response = await send("GET", "events?topic=job,run,cluster,host&every=1s", {signal: stop.signal});
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     tell("all"); // what happened before is not told
     for (let text = ""; ; ) {

@@ -27,6 +27,11 @@ const VIEWS = [
   [/^jobs\/(\w[\w.:-]*)\/run$/, later("Once"), "operator"],
   [/^runs\/(\w+)$/, Run],
   [/^runs$/, later("Runs")],
+  [/^hosts$/, later("Hosts")],
+  [/^hosts\/([^/]+)$/, later("Host")],
+  [/^hosts\/([^/]+)\/edit$/, later("EditHost"), "administrator"],
+  [/^host-tokens$/, later("HostTokens"), "administrator"],
+  [/^host-tokens\/new$/, later("NewHostToken"), "administrator"],
   [/^import$/, later("Import"), "editor"],
   [/^settings$/, later("Settings")],
   [/^settings\/pauses$/, later("Pauses")],
@@ -73,14 +78,14 @@ function readName(text = "") {
 
 const areKeysOff = () => localStorage.getItem("chronos.keys") === "off";
 
-/** Keys work while no field has the focus: / finds a job, g then o, j, c or s opens a view, n makes a job. */
+/** Keys work while no field has the focus: / finds a job, g then o, j, h, c or s opens a view, n makes a job. */
 function useKeys() {
   const last = useRef("");
   useEffect(() => {
     const listener = (event) => {
       const isTaken = event.ctrlKey || event.metaKey || event.altKey || event.target.closest("input, textarea, select, dialog");
       if (areKeysOff() || isTaken) return;
-      const to = last.current === "g" ? {o: "#/", j: "#/jobs", c: "#/cluster", s: "#/settings"}[event.key] : {"/": "#/jobs?find", n: "#/new"}[event.key];
+      const to = last.current === "g" ? {o: "#/", j: "#/jobs", h: "#/hosts", c: "#/cluster", s: "#/settings"}[event.key] : {"/": "#/jobs?find", n: "#/new"}[event.key];
       last.current = event.key;
       if (!to) return;
       event.preventDefault();
@@ -115,6 +120,7 @@ function Head({path, now}) {
     h("nav", {"aria-label": "Views"},
       tab("", "Overview", path === ""),
       tab("jobs", "Jobs", /^(jobs|runs|import|new$)/.test(path)),
+      tab("hosts", "Hosts", path.startsWith("host")),
       tab("cluster", "Cluster", path === "cluster"),
       tab("settings", "Settings", /^(settings|new\/)/.test(path)),
     ),

@@ -10,6 +10,14 @@ const ACTIONS = {
   "backfill.delete": "stopped a backfill of",
   "execution.cancel": "cancelled a run of",
   "execution.replay": "repeated a run of",
+  "execution.pause": "paused a run of",
+  "execution.resume": "resumed a run of",
+  "execution.give_up": "gave up a host in a run of",
+  "host.join": "added the host",
+  "host.delete": "removed the host",
+  "host_token.create": "created the host token",
+  "host_token.delete": "revoked the host token",
+  "host_key.rotate": "rotated the key for hosts",
   "pause.create": "paused jobs",
   "pause.delete": "resumed jobs",
   "token.delete": "revoked the token",
@@ -38,6 +46,9 @@ function place({type, id, name, job_id: job, job_name: jobName}) {
       return {name: jobName || "a job", href: `#/runs/${id}`};
     case "backfill":
       return {name: jobName || "a job", href: `#/jobs/${job}`};
+    case "host":
+      return {name, href: `#/hosts/${encodeURIComponent(name)}`};
+    case "host_key":
     case "pause":
     case "session":
       return {};

@@ -65,16 +65,24 @@ export function differences(before, after) {
 export const refusal = (field, message) => Object.assign(new Error(message), {errors: [{field, message}]});
 
 /**
- * Where a job runs, as the form has it: on "any" or "all" of the nodes with these tags, or on the "leader".
+ * Where a job runs, as the form has it: on "any" or "all" of the nodes with these tags, on the "leader", or on one "host" or all "hosts" that match.
  * @param {any} [placement]
  */
 export function readPlacement(placement = "any") {
   const tags = placement.tags || {};
+  if (placement.hosts) return {where: placement.all ? "hosts" : "host", tags, hosts: placement.hosts, scope: placement.for};
   return {where: placement.all ? "all" : placement.tags ? "any" : placement, tags};
 }
-export function writePlacement({where, tags}) {
-  if (where === "leader" || Object.keys(tags).length === 0) return where;
+export function writePlacement({where, tags, hosts = [], scope = {}}) {
+  if (where.startsWith("host")) return {hosts, ...(!isEmpty(tags) && {tags}), ...(where === "hosts" && {all: true}), ...(!isEmpty(scope) && {for: scope})};
+  if (where === "leader" || isEmpty(tags)) return where;
   return {tags, ...(where === "all" && {all: true})};
+}
+
+/** A rollout with one option as it was typed: "10" is a number, "10%" and "5m" are texts, and "" is the default. */
+export function withOption(rollout, name, text) {
+  const next = Object.entries({...rollout, [name]: /^\d+$/.test(text) ? Number(text) : text}).filter(([, one]) => one !== "");
+  return next.length > 0 ? Object.fromEntries(next) : undefined;
 }
 
 /** Jobs that a job waits for as lines: "report", or "report failed" for another end than success. */
@@ -86,9 +94,9 @@ export const readParents = (lines) =>
 export const labelLines = (tags) => Object.entries(tags || {}).map((tag) => tag.join("="));
 /** @param {{tags?: object, name_prefix?: string}} scope of a token or a team */
 export const scopeText = ({tags, name_prefix: prefix}) => [...labelLines(tags), prefix && `${prefix}...`].filter(Boolean).join(", ");
-export function readLabels(lines) {
+export function readLabels(lines, field = "/tags") {
   const all = lines.map((line) => line.trim()).filter(Boolean).map((line) => /^([^=]+)=(.*)$/.exec(line) || [line]);
   const wrong = all.find(([, name]) => name === undefined);
-  if (wrong) throw refusal("/tags", `"${wrong[0]}" is not a tag: write one like team=backend`);
+  if (wrong) throw refusal(field, `"${wrong[0]}" is not a tag: write one like team=backend`);
   return Object.fromEntries(all.map(([, name, value]) => [name.trim(), value.trim()]));
 }

@@ -10,7 +10,7 @@ const AGAIN_MS = 2000; // after a lost connection
 const AWAY_MS = 10000; // after a 503: the node with the output is away
 const NEWLINE = 10;
 
-const address = (run, attempt) => `executions/${run}/output?attempt=${attempt}`;
+const address = (run, attempt, host) => `executions/${run}/output?attempt=${attempt}${host && `&host=${encodeURIComponent(host)}`}`;
 
 /** The newest lines of an output. Each knows the offset of its first byte, so the first one tells how much is left out. */
 class Lines {
@@ -39,8 +39,8 @@ class Lines {
 }
 
 /** Reads from the end of `lines` until the attempt has ended. */
-async function read(run, attempt, lines, signal, onChange) {
-  const response = await send("GET", `${address(run, attempt)}&follow=true&offset=${lines.end}`, {signal});
+async function read(path, lines, signal, onChange) {
+  const response = await send("GET", `${path}&follow=true&offset=${lines.end}`, {signal});
   onChange(); // an error before this answer is over
   const reader = response.body.getReader();
   for (;;) {
@@ -71,9 +71,10 @@ async function insist(work, signal, onAway) {
 /**
  * @param {string} run its id
  * @param {number} attempt 0: there is none yet
+ * @param {string} host of a run on many hosts; else empty
  * @returns {{lines: {offset: number, text: string}[], total: number, isComplete: boolean, error: any}} `total`: the bytes that the cluster has
  */
-export function useOutput(run, attempt) {
+export function useOutput(run, attempt, host) {
   const [state, setState] = useState(NOTHING);
   const hasAccess = useAccess();
   useEffect(() => {
@@ -93,10 +94,10 @@ export function useOutput(run, attempt) {
     };
     const readAll = async () => {
       if (!lines) {
-        const head = await send("HEAD", address(run, attempt), {signal});
+        const head = await send("HEAD", address(run, attempt, host), {signal});
         lines = new Lines(Math.max(0, Number(head.headers.get("X-Chronos-Output-Total")) - TAIL_BYTES));
       }
-      await read(run, attempt, lines, signal, showSoon);
+      await read(address(run, attempt, host), lines, signal, showSoon);
     };
     const fail = (error) => show({error});
     insist(readAll, signal, fail).then(() => show({isComplete: true}), fail);
@@ -104,15 +105,15 @@ export function useOutput(run, attempt) {
       clearTimeout(timer);
       stop.abort();
     };
-  }, [run, attempt, hasAccess]);
+  }, [run, attempt, host, hasAccess]);
   return state;
 }
 
 /** All of an attempt's output that the cluster has. */
-export async function wholeOutput(run, attempt) {
+export async function wholeOutput(run, attempt, host) {
   const pieces = [];
   for (let offset = 0; ; ) {
-    const response = await send("GET", `${address(run, attempt)}&offset=${offset}&limit=${PIECE_BYTES}`);
+    const response = await send("GET", `${address(run, attempt, host)}&offset=${offset}&limit=${PIECE_BYTES}`);
     const piece = await response.blob();
     pieces.push(piece);
     offset += piece.size;

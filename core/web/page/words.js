@@ -115,16 +115,20 @@ export function elsewhere(t, name) {
 /** How far away the next run is. The time can have passed while the page waits for news. */
 export const coming = (t, now) => (Math.abs(t - now) < MINUTE && t <= now ? "due now" : distance(t, now));
 
-export const count = (n, one, many = `${one}s`) => `${n.toLocaleString("en-GB")} ${n === 1 ? one : many}`;
+export const number = (n) => n.toLocaleString("en-GB");
+export const count = (n, one, many = `${one}s`) => `${number(n)} ${n === 1 ? one : many}`;
 
 export const size = (bytes) => (bytes < 1e3 ? count(bytes, "byte") : bytes < 1e6 ? `${Math.round(bytes / 1e3)} kB` : `${(bytes / 1e6).toFixed(1)} MB`);
 
 /** "a, b, c and 4 more" */
 export const some = (names, most = 5) => names.slice(0, most).join(", ") + (names.length > most ? ` and ${names.length - most} more` : "");
 
+/** Tags in a line: "team=backend, zone=b" */
+export const pairs = (tags) => Object.entries(tags || {}).map((tag) => tag.join("=")).join(", ");
+
 /** Which jobs a pause covers: "a, b", "all jobs with team=backend" */
 export function pausedJobs({jobs = null, tags = null}, most = 5) {
-  const labels = Object.entries(tags || {}).map((tag) => tag.join("=")).join(", ");
+  const labels = pairs(tags);
   if (!jobs) return labels ? `all jobs with ${labels}` : "all jobs";
   return (some(jobs, most) || "deleted jobs") + (labels && ` (only with ${labels})`);
 }
@@ -149,12 +153,36 @@ export function after(job) {
 export function placement(value) {
   if (!value || value === "any") return "any node";
   if (value === "leader") return "the leader";
+  if (value.hosts) return onHosts(value);
   if (value === "all" || (value.all && !value.tags)) return "each node";
-  const tags = Object.entries(value.tags)
-    .map(([key, tag]) => `${key}=${tag}`)
-    .join(", ");
-  return `${value.all ? "each node" : "a node"} with ${tags}`;
+  return `${value.all ? "each node" : "a node"} with ${pairs(value.tags)}`;
 }
+
+/** "the host db-1", "each host named web-* with role=web" */
+function onHosts({hosts, tags, all, for: scope}) {
+  const isOne = hosts.length === 1 && !/[*?]/.test(hosts[0]);
+  const named = hosts.includes("*") ? "" : ` named ${hosts.join(" or ")}`;
+  const which = isOne ? `the host ${hosts[0]}` : `${all ? "each" : "the least loaded"} host${named}`;
+  return `${which}${pairs(tags) && ` with ${pairs(tags)}`}${pairs(scope) && `, if it is for ${pairs(scope)}`}`;
+}
+
+/** "1 first, 10% at once, stops after 2 failed"; empty if all hosts start together */
+export const rollout = ({first = 0, at_once: atOnce = null, stop_after: stop = null, spread = "0s", wait_for_absent: wait = null} = {}) =>
+  [
+    first && `${first} first`,
+    atOnce && `${atOnce} at once`,
+    stop && `stops after ${stop} failed`,
+    spread !== "0s" && `spread over ${spread}`,
+    wait && `waits ${wait} for an absent host`,
+  ].filter(Boolean).join(", ");
+
+/** What a person types to find hosts, as a pattern: plain text is found anywhere in a name. */
+export const pattern = (text) => text.trim().replace(/^[^*?,]+$/, "*$&*");
+
+export const hostMark = ({status}) => ({up: "good", lost: "bad"})[status] || "off";
+
+/** Where a run was: its node, its host or "500 hosts". Empty if it has no place yet. */
+export const place = (run) => (run.hosts ? count(run.hosts.total, "host") : run.host || run.node_id || "");
 
 /** Nodes that cannot be reached. */
 const away = new Set();
@@ -209,6 +237,19 @@ const ENDS = {
   quarantined: "stopped: the job crashed its executor",
 };
 
+/** Reasons of runs on hosts. Most of them explain a wait as well as an end. */
+const ON_HOSTS = {
+  no_host: "no host matches its placement",
+  host_absent: "the host is not connected",
+  host_draining: "the host is draining",
+  host_paused: "the agent is paused",
+  host_lost: "the host did not report its end",
+  host_removed: "the host was removed",
+  spread: "the host starts at its own offset",
+  rollout: "it is not its turn in the rollout",
+  rollout_stopped: "other hosts failed, so the rollout stopped",
+};
+
 /** What the error of a run says beyond its exit code, such as a limit or the sandbox; else "". */
 export const beyondExit = (run) => /^the process exited with code \d+[;:] (.*)/s.exec(run.error || "")?.[1] || "";
 
@@ -233,10 +274,29 @@ function obstacle(run) {
 export const openRuns = ({running, waiting, reason, with_reason: some}) =>
   `${running} running, ${waiting} waiting${reason ? ` (${some < waiting ? `${some} for ` : ""}${reason})` : ""}`;
 
+/** What the counts of a run on many hosts say; empty if its status says all. */
+function onMany({status, hosts: {total, pending, running, success, failed, unknown, paused}}) {
+  const of = (n) => `${n < total ? `${number(n)} of ` : ""}${count(total, "host")}`;
+  if (total === 0) return "";
+  if (status === "running" || status === "pending") return `${paused ? "paused" : "running"}: ${number(total - pending - running)} of ${count(total, "host")} done`;
+  if (status === "success") return `succeeded on ${of(success)}`;
+  return status === "failed" && failed + unknown > 0 ? `failed on ${of(failed + unknown)}` : "";
+}
+
+/** What became of a run on one of its hosts, or on a group of them. */
+export function hostResult(one, now) {
+  if (one.status === "unknown") return "unknown: the host was lost during the run";
+  if (one.status === "lost" && !("reason" in one && one.reason)) return `lost: ${one.error || "its agent does not know the result"}`;
+  const {hosts, ...run} = one; // the names of a group are not the counts of a run
+  return result({...run, attempts: []}, now);
+}
+
 /** What became of a run: "succeeded", "failed: exit code 1", "skipped: the previous run was still running" */
 export function result(run, now) {
   const reason = run.status === "pending" ? WAITS[run.reason] : run.status === "timeout" ? null : ENDS[run.reason];
   if (reason) return obstacle(run) || reason;
+  if ("hosts" in run && onMany(run)) return onMany(run);
+  if (ON_HOSTS[run.reason]) return `${run.status === "pending" ? "waits" : run.status}: ${ON_HOSTS[run.reason]}`;
   if (isAway(run)) return `running on ${run.node_id}, which cannot be reached`;
   switch (run.status) {
     case "success":
@@ -260,6 +320,7 @@ export function result(run, now) {
 export function sentence(run, now) {
   const words = result(run, now);
   if (isAway(run)) return `${run.job_name} runs on ${run.node_id}, which cannot be reached`;
+  if (/^(paused|running): /.test(words)) return `${run.job_name} is ${words}`;
   if (run.status === "running" && run.started_at) return `${run.job_name} has run for ${about(now - Date.parse(run.started_at))}`;
   return `${run.job_name} ${/^(skipped|cancelled|lost|missed|stopped)/.test(words) ? "was " : ""}${words}`;
 }
@@ -276,7 +337,8 @@ export function owner(run) {
 export function kind(run) {
   if (run.status === "success") return "good";
   if (run.status === "running") return "run";
-  if (run.status === "skipped" && ["catchup_window", "no_node", "capacity", "team_limit", "team_nodes", "parent"].includes(run.reason)) return "miss";
+  if (run.status === "skipped" && ["catchup_window", "no_node", "capacity", "team_limit", "team_nodes", "parent", "no_host", "host_absent", "rollout_stopped"].includes(run.reason)) return "miss";
+  if (run.status === "unknown") return "miss";
   if (["failed", "timeout", "lost"].includes(run.status)) return "bad";
   return "off";
 }

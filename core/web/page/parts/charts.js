@@ -6,7 +6,7 @@ import {Waiting} from "./parts.js";
 import {about, clock, count, day, duration, kind, result, when} from "../words.js";
 
 /** The width of an element, kept up to date. */
-function useWidth() {
+export function useWidth() {
   const ref = useRef(null);
   const [width, setWidth] = useState(0);
   useLayoutEffect(() => {

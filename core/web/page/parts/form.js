@@ -45,6 +45,9 @@ export function Parsed({value, toLines, fromLines, onChange, error, ...rest}) {
   return h(Lines, {...rest, error: wrong || error, value: text, onChange: set});
 }
 
+/** A list of names, one a line. */
+export const Names = (props) => h(Parsed, {toLines: (all) => all || [], fromLines: (all) => all.map((one) => one.trim()).filter(Boolean), ...props});
+
 export const Choice = ({legend, name, options, chosen, onChange, inLines = false}) =>
   h("fieldset", {className: inLines ? "field options in-lines" : "field options"},
     h("legend", null, legend),

@@ -4,11 +4,12 @@ import * as api from "../api.js";
 import * as clock from "../clock.js";
 import * as words from "../words.js";
 import * as yaml from "../yaml.js";
+import * as pages from "./pages.js";
 import * as parts from "./parts.js";
 import * as table from "./table.js";
 
 const {h, useEffect, useState} = react;
-const MODULES = {h: react, api, clock, words, yaml, parts, table}; // CMakeLists.txt has the same names
+const MODULES = {h: react, api, clock, words, yaml, pages, parts, table}; // CMakeLists.txt has the same names
 const find = (path) => MODULES[/([^/]+)\.js$/.exec(path)[1]];
 
 let views = null;

@@ -30,17 +30,20 @@ export const Filters = ({filter, setFilter, fields, now}) =>
 
 /**
  * The pages that were read so far. Once there are several, they stand still.
+ * @param {string} list @param {Record<string, string>} values @param {number} now @param {string[]} topics
+ * @param {{everyMs?: number, further?: string}} [options] as for useApi, and the text of the button
  * @returns {{pages: any[], error: any, older: any}} `older`: the button for the next one
  */
-export function usePages(list, {before, ...filter}, now, topics) {
+export function usePages(list, values, now, topics, options = {}) {
+  const {before, ...filter} = values;
   const until = before && readTime(before, now);
   const asked = useRested(given({limit: "50", ...filter, until: until && new Date(until).toISOString()}), 300);
   const path = `${list}?${asked}`;
-  const {data, error} = useApi(path, {topics});
+  const {data, error} = useApi(path, {topics, everyMs: options.everyMs});
   const [further, setFurther] = useState({path: "", pages: []});
   const pages = further.path === path ? further.pages : data ? [data] : [];
   const cursor = pages.at(-1)?.next_cursor;
   const read = () =>
     call("GET", `${path}&cursor=${encodeURIComponent(cursor)}`).then((page) => setFurther({path, pages: [...pages, page]}), (reason) => say(`Not loaded: ${reason.message}`));
-  return {pages, error, older: cursor && h("p", {className: "further"}, h(Button, {onClick: read}, "Show older"))};
+  return {pages, error, older: cursor && h("p", {className: "further"}, h(Button, {onClick: read}, options.further || "Show older"))};
 }

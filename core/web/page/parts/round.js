@@ -1,7 +1,7 @@
 // Rounds: all runs that one due time or trigger causes, and what a join has of them.
 import {Fragment, h} from "../h.js";
 import {useApi} from "../api.js";
-import {exactly, kind, result} from "../words.js";
+import {exactly, kind, place, result} from "../words.js";
 import {JobLink, joined, Mark} from "./parts.js";
 
 const SHOWN = 50; // runs of a round
@@ -28,7 +28,7 @@ export function Round({run, now}) {
         h("li", {key: one.id},
           h(Mark, {of: kind(one)}),
           one.id === run.id ? h("strong", null, one.job_name) : h("a", {href: `#/runs/${one.id}`}, one.job_name),
-          h("span", {className: "quiet"}, [result(one, now), one.node_id].filter(Boolean).join(", ")),
+          h("span", {className: "quiet"}, [result(one, now), !one.hosts && place(one)].filter(Boolean).join(", ")),
         ),
       ),
     ),

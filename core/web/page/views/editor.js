@@ -4,8 +4,9 @@ import {call, useAccess, useApi} from "../api.js";
 import {after, beyondExit, capital, duration, exactly, field, hasSchedule, kind, plain, result, value, zone, zoneName} from "../words.js";
 import {Action, Button, copy, explain, Mark, NextTimes, say, useRested, Waiting} from "../parts/parts.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
-import {Choice, errorAt, Field, Options, Parsed} from "../parts/form.js";
-import {asFile, fromFile, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents, readPlacement, writePlacement} from "../document.js";
+import {Choice, errorAt, Field, Names, Options, Parsed} from "../parts/form.js";
+import {Placement} from "../parts/placement.js";
+import {asFile, fromFile, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents} from "../document.js";
 import {CONTROLS, NAME_LISTS} from "../fields.js";
 import {readYaml} from "../read-yaml.js";
 import {yaml} from "../yaml.js";
@@ -32,6 +33,7 @@ const fresh = (query) => ({
   description: "",
   schedule: query.get("schedule") || PRESET,
   timezone: zone(),
+  ...(query.has("host") && {placement: {hosts: [query.get("host")]}}),
   executor: query.has("webhook") ? "http" : "shell",
   config: query.has("webhook") ? {url: query.get("webhook")} : {command: query.get("command") || ""},
   timeout: "1h",
@@ -74,7 +76,7 @@ function Known({executor}) {
 /** The job with another executor, or with pings in place of one. */
 function withWork({executor, config, ping, ...job}, next) {
   if (next !== PING) return {...job, schedule: job.schedule ?? PRESET, retry_policy: job.retry_policy || RETRY, executor: next, config: {shell: {command: ""}, http: {url: ""}}[next] || {}};
-  const {retry_policy, placement, locks, ...rest} = job;
+  const {retry_policy, placement, rollout, locks, ...rest} = job;
   return {...rest, ping: {grace: "5m"}};
 }
 
@@ -104,7 +106,7 @@ function Work({job, set, errorOf}) {
   const error = errorOf("config", "executor", "command", "webhook");
   const help =
     executor === "shell"
-      ? "Runs with /bin/sh on the node. Name secrets as variables or files; everybody who may read the job sees this text."
+      ? `Runs with /bin/sh on the ${job.placement?.hosts ? "host" : "node"}. Name secrets as variables or files; everybody who may read the job sees this text.`
       : "Sent as POST. Any answer from 200 to 299 counts as success.";
   return h(Fragment, null,
     main && !config.argv
@@ -202,12 +204,7 @@ function Some({legend, known, chosen = [], onChange}) {
   );
 }
 
-const WHERE = [
-  ["any", "One of the nodes"],
-  ["all", "Each of them"],
-  ["leader", "The leader"],
-];
-const MORE = ["tags", "placement", "exclude", "only", "locks", "depends_on", ...CONTROLS.filter((one) => !one.choices).map((one) => one.name)];
+const MORE = ["tags", "placement", "rollout/", "exclude", "only", "locks", "depends_on", ...CONTROLS.filter((one) => !one.choices).map((one) => one.name)];
 
 /** A field that needs no form of its own. The first choice is the default. */
 function Control({control: {name, label, help, choices}, job, set, errorOf}) {
@@ -216,19 +213,17 @@ function Control({control: {name, label, help, choices}, job, set, errorOf}) {
 }
 
 /** What most jobs leave as it is. */
-function More({job, set, errorOf}) {
+function More({job, set, setJob, errorOf}) {
   const calendars = (useApi("calendars?limit=1000", {topics: []}).data?.calendars || []).map((one) => one.name);
-  const {where, tags} = readPlacement(job.placement);
+  const [isOnHosts] = useState(Boolean(job.placement?.hosts)); // at first: the part stays open when that changes
   const lists = (name) => ({error: errorOf(name), onChange: (next) => set(name, next)});
-  return h("details", {className: "field", open: MORE.some((name) => errorOf(name)) || undefined},
-    h("summary", null, "More: tags, nodes, calendars, locks, other jobs"),
+  return h("details", {className: "field", open: isOnHosts || MORE.some((name) => errorOf(name)) || undefined},
+    h("summary", null, "More: tags, nodes, hosts, calendars, locks, other jobs"),
     h(Parsed, {label: "Tags, one a line", placeholder: "team=backend", value: job.tags, toLines: labelLines, fromLines: readLabels, ...lists("tags")}),
-    !job.ping && h(Choice, {legend: "Runs on", name: "where", options: WHERE, chosen: where, onChange: (next) => set("placement", writePlacement({where: next, tags}))}),
-    !job.ping && where !== "leader" &&
-      h(Parsed, {label: "Only nodes with these tags, one a line", placeholder: "zone=b", value: tags, toLines: labelLines, fromLines: readLabels, error: errorOf("placement"), onChange: (next) => set("placement", writePlacement({where, tags: next}))}),
+    !job.ping && h(Placement, {job, setJob, errorOf}),
     h(Some, {legend: "Not in the times of", known: calendars, chosen: job.exclude, onChange: (next) => set("exclude", next)}),
     h(Some, {legend: "Only in the times of", known: calendars, chosen: job.only, onChange: (next) => set("only", next)}),
-    !job.ping && h(Parsed, {label: "Locks, one a line", help: "Runs of jobs with the same lock wait for each other.", value: job.locks, toLines: (all) => all || [], fromLines: (all) => all.map((one) => one.trim()).filter(Boolean), ...lists("locks")}),
+    !job.ping && h(Names, {label: "Locks, one a line", help: "Runs of jobs with the same lock wait for each other.", value: job.locks, ...lists("locks")}),
     h(Parsed, {label: "Runs after these jobs, one a line", help: "After their success. \"report failed\" or \"report any\" is for another end.", value: job.depends_on, toLines: parentLines, fromLines: readParents, ...lists("depends_on")}),
     CONTROLS.map((control) => h(Control, {key: control.name, control, job, set, errorOf})),
   );
@@ -263,8 +258,9 @@ function readJob(text, job) {
   const [file, more] = readYaml(text);
   if (more || !file || !isGroup(file)) throw new Error("write one job here: name, schedule, command");
   const list = [...NAME_LISTS, "depends_on"].find((name) => file[name] && !Array.isArray(file[name]));
-  const group = ["tags", "retry_policy", "config", "ping"].find((name) => file[name] && !isGroup(file[name]));
+  const group = ["tags", "retry_policy", "config", "ping", "rollout"].find((name) => file[name] && !isGroup(file[name]));
   if (list) throw new Error(`${list} is a list, such as [a, b]`);
+  if (file.placement?.hosts && !Array.isArray(file.placement.hosts)) throw new Error("placement.hosts is a list, such as [a, b]");
   if (group) throw new Error(`${group} has fields of its own`);
   return fromFile(file, job);
 }
@@ -405,12 +401,12 @@ export function Editor({name, query, now}) {
         h(Field, {label: "Name", value: job.name, required: true, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
         h(Field, {label: "What it is for", value: job.description || "", error: errorOf("description"), onChange: (event) => set("description", event.target.value)}),
         h(WorkChoice, {job, isNew: !name, setJob}),
-        job.executor && h(Fragment, null, h(Work, {job, set, errorOf}), h(Trial, {job})),
+        job.executor && h(Fragment, null, h(Work, {job, set, errorOf}), !job.placement?.hosts && h(Trial, {job})), // a trial runs on a node
         job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
         !job.ping?.every && h(Schedule, {job, set, meaning, errorOf, now}),
         h(Limits, {job, set, errorOf}),
         h(Notifiers, {job, set}),
-        h(More, {key: base.version, job, set, errorOf}),
+        h(More, {key: base.version, job, set, setJob, errorOf}),
         others && h("p", {className: "field problem", role: "alert"}, `Not saved. ${others}`),
         h("div", {className: "actions"},
           h(Action, {needs: "editor", primary: true, type: "submit", disabled: Boolean(meaning?.error && !job.depends_on && !job.ping?.every)}, "Save"),

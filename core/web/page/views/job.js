@@ -1,7 +1,7 @@
 // One job: how it goes, every time it was due, what it does, and what was changed.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {may, useApi} from "../api.js";
-import {after, capital, count, duration, editable, exactly, field, hasSchedule, healthMark, healthWords, kind, openRuns, parentsOf, placement, plain, readTime, result, value, when, zoneName} from "../words.js";
+import {after, capital, count, duration, editable, exactly, field, hasSchedule, healthMark, healthWords, kind, openRuns, parentsOf, place, placement, plain, readTime, result, rollout, value, when, zoneName} from "../words.js";
 import {OPTIONAL} from "../fields.js";
 import {Durations} from "../parts/charts.js";
 import {Change} from "../parts/table.js";
@@ -46,7 +46,7 @@ function RunRow({run, now}) {
     run.duration_ms !== null && duration(run.duration_ms),
     run.attempts.length > 1 && `${run.attempts.length} attempts`,
     run.trigger !== "schedule" && {manual: "by hand", catchup: "late, after a missed time", backfill: "backfill", replay: "repeated", dependency: "after another job"}[run.trigger],
-    run.node_id,
+    !run.hosts && place(run),
   ];
   return h("li", null,
     h(Mark, {of: kind(run)}),
@@ -115,7 +115,7 @@ function verdict(answer, run, now) {
   const around = [answer.before, answer.after].filter(Boolean).map((time) => when(Date.parse(time), now)).join(" and ");
   switch (answer.result) {
     case "ran":
-      return run ? `${run.status === "success" ? "Yes, it" : "It ran, and"} ${result(run, now)}${run.duration_ms === null ? "" : `, after ${duration(run.duration_ms)} on ${run.node_id}`}.` : "Yes.";
+      return run ? `${run.status === "success" ? "Yes, it" : "It ran, and"} ${result(run, now)}${run.duration_ms === null ? "" : `, after ${duration(run.duration_ms)}${run.hosts ? "" : ` on ${place(run)}`}`}.` : "Yes.";
     case "waiting":
       return `It was due and has not started yet. ${answer.detail || ""}`;
     case "not_a_slot":
@@ -191,6 +191,7 @@ function settings(job) {
     job.ping && ["A ping may be late by", job.ping.grace],
     ...options.map(([name, one]) => [name, code(value(one))]),
     job.placement && ["Runs on", placement(job.placement)],
+    rollout(job.rollout) && ["Rollout", rollout(job.rollout)],
     job.timeout && ["Timeout", job.timeout],
     retry && ["Attempts", retry.max_attempts === 1 ? "1, no further try" : `${retry.max_attempts}, the second ${retry.initial_interval} after the first`],
     job.concurrency && ["If the previous run is still running", OVERLAP[job.concurrency]],
@@ -298,7 +299,7 @@ function OpenRuns({name, status, now}) {
     runs.slice(0, OPEN).map((run) =>
       h("p", {key: run.id, className: "notice going"},
         h("a", {href: `#/runs/${run.id}`}, h("strong", null, capital(result(run, now)))),
-        `${run.node_id ? `, on ${run.node_id}` : ""}, due ${when(Date.parse(run.scheduled_time), now)}. `,
+        `${place(run) && !run.hosts ? `, on ${place(run)}` : ""}, due ${when(Date.parse(run.scheduled_time), now)}. `,
         h(Action, {onClick: () => cancel(run)}, "Cancel"),
       ),
     ),

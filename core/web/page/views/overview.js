@@ -1,7 +1,7 @@
 // Is anything wrong, what, and what can I do about it?
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {isLost, may, useApi, useServer} from "../api.js";
-import {about, capital, clock, coming, count, day, healthMark, healthWords, isAway, kind, openRuns, placement, plain, result, when} from "../words.js";
+import {about, capital, clock, coming, count, day, healthMark, healthWords, isAway, kind, number, openRuns, placement, plain, result, when} from "../words.js";
 import {Timeline} from "../parts/charts.js";
 import {countProblems, PROBLEMS} from "../parts/health.js";
 import {Action, Button, disable, enable, JobLink, joined, Mark, runNow, Waiting} from "../parts/parts.js";
@@ -15,26 +15,29 @@ const FIRST = 10; // rows before "Show all"
 const down = (nodes) => `${nodes.length === 1 ? nodes[0].id : `${nodes.length} nodes`} cannot be reached`;
 
 const mute = (notifiers) => `${notifiers.length === 1 ? `The notifier ${notifiers[0].name}` : `${notifiers.length} notifiers`} cannot deliver`;
-const are = (n, state) => `${n.toLocaleString("en-GB")} ${n === 1 ? "is" : "are"} ${state}`;
+const are = (n, state) => `${number(n)} ${n === 1 ? "is" : "are"} ${state}`;
+const areLost = (n) => `${count(n, "host")} ${n === 1 ? "is" : "are"} lost`;
 
-/** `counts`: jobs by health. */
-function headline(counts, gone, notifiers) {
+/** `counts`: jobs by health. `lost`: the number of lost hosts. */
+function headline(counts, gone, notifiers, lost) {
   const n = countProblems(counts);
   if (n > 0) return `${count(n, "job")} ${n === 1 ? "needs" : "need"} attention`;
   if (gone.length > 0) return down(gone);
+  if (lost > 0) return areLost(lost);
   if (notifiers.length > 0) return mute(notifiers);
   if (counts.ok) return counts.paused ? "No job needs attention" : "Everything runs as planned";
   return `All jobs are ${["paused", "disabled"].filter((state) => counts[state]).join(" or ")}`;
 }
 
-function summary(counts, gone, notifiers) {
+function summary(counts, gone, notifiers, lost) {
   const problems = PROBLEMS.filter((state) => counts[state]).map((state) => are(counts[state], state)).join(", ");
   const {ok = 0} = counts;
   const resting = ["paused", "disabled"].filter((state) => counts[state]);
   const sentences = [
     problems,
     problems && gone.length > 0 && down(gone),
-    (problems || gone.length > 0) && notifiers.length > 0 && mute(notifiers),
+    (problems || gone.length > 0) && lost > 0 && areLost(lost),
+    (problems || gone.length > 0 || lost > 0) && notifiers.length > 0 && mute(notifiers),
     ok > 0 && `${count(ok, problems ? "other job" : "job")} ${ok === 1 ? "runs" : "run"} as planned`,
     ...resting.map((state) => h("a", {href: `#/jobs?state=${state}`}, are(counts[state], state))),
   ];
@@ -47,7 +50,8 @@ function Details({item, now}) {
   const next = item.next_run && Date.parse(item.next_run);
   return h(Fragment, null,
     again && h("p", {className: "more"}, h("a", {href: `#/runs/${again}`}, "It runs again now")),
-    item.placement?.tags && h("p", {className: "more"}, `It asks for ${placement(item.placement)}. `, h("a", {href: "#/cluster"}, "See the nodes")),
+    (item.placement?.tags || item.placement?.hosts) &&
+      h("p", {className: "more"}, `It asks for ${placement(item.placement)}. `, item.placement.hosts ? h("a", {href: "#/hosts"}, "See the hosts") : h("a", {href: "#/cluster"}, "See the nodes")),
     item.kind === "quarantined" && h("p", {className: "more"}, `${capital(item.quarantined.detail)}. Nothing starts the job until you enable it.`),
     change &&
       h("p", {className: "more"},
@@ -107,6 +111,17 @@ const Gone = ({gone, nodes}) =>
     h("div", {className: "actions"}, h("a", {className: "button", href: "#/cluster"}, "See the nodes")),
   );
 
+/** Hosts that were lost together. */
+const LostHosts = ({entry: {since, count: n, hosts}, now}) =>
+  h("li", {className: "trouble"},
+    h("div", null,
+      h("h3", null, h(Mark, {of: "bad"}), areLost(n)),
+      h("p", null, joined(hosts.map((name) => h("a", {href: `#/hosts/${name}`}, name))), n > hosts.length && ` and ${number(n - hosts.length)} more`),
+      h(Since, {time: since, now}),
+    ),
+    h("div", {className: "actions"}, h("a", {className: "button", href: "#/hosts?status=lost"}, "See the lost hosts")),
+  );
+
 /** A blocked job stands under the parent that failed, if that has a row. */
 function rowsOf(items) {
   const parents = new Set(items.filter(({health}) => !health.parent).map((item) => item.job_name));
@@ -114,7 +129,7 @@ function rowsOf(items) {
   return items.filter(({health}) => !parents.has(health.parent)).map((item) => ({key: item.job_id, item, blocked: below(item.job_name)}));
 }
 
-function Troubles({items, total, gone, nodes, notifiers, now}) {
+function Troubles({items, total, gone, nodes, notifiers, lostHosts, now}) {
   const [all, setAll] = useState(false);
   const rows = rowsOf(items);
   const isCut = rows.length > FIRST && !all;
@@ -122,6 +137,7 @@ function Troubles({items, total, gone, nodes, notifiers, now}) {
     h("h2", {className: "hidden"}, "Needs attention"),
     h("ul", {className: "troubles"},
       gone.length > 0 && h(Gone, {gone, nodes}),
+      lostHosts.map((entry) => h(LostHosts, {key: entry.since, entry, now})),
       notifiers.map((notifier) => h(Mute, {key: notifier.name, notifier, now})),
       rows.slice(0, all ? undefined : FIRST).map((row) => h(Trouble, {...row, now})),
     ),
@@ -205,7 +221,7 @@ function Next({now}) {
 }
 
 export function Overview({now}) {
-  const {data, error} = useApi("attention", {topics: ["job", "run", "cluster"]});
+  const {data, error} = useApi("attention", {topics: ["job", "run", "cluster", "host"]});
   const {nodes = []} = useApi("cluster/status", {topics: ["cluster"]}).data || {};
   const pauses = usePauses();
   const [chosen, setChosen] = useState(null);
@@ -217,22 +233,23 @@ export function Overview({now}) {
   }, [total]);
   if (!data) return h(Waiting, {what: "the overview", error});
   if (data.counts.jobs === 0) return h(FirstStart);
-  const {attention: items, counts: {health}, notifiers = []} = data;
+  const {attention: items, counts: {health}, notifiers = [], lost_hosts: lostHosts = []} = data;
+  const lost = lostHosts.reduce((sum, entry) => sum + entry.count, 0);
   const gone = isLost() ? [] : nodes.filter((one) => !one.reachable && !one.draining);
   return h(Fragment, null,
-    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(health, gone, notifiers)),
+    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(health, gone, notifiers, lost)),
     h("p", {className: "lead"},
       isLost()
         ? h(Fragment, null,
             "If the others reach each other, they keep running: open this page on one of them. If not, no job starts until a majority is back. Due times until then are not lost. ",
             h("a", {href: "#/cluster"}, "See the nodes"),
           )
-        : summary(health, gone, notifiers),
+        : summary(health, gone, notifiers, lost),
     ),
     h(PauseNotices, {pauses, now}),
     h(Timeline, {now, chosen: chosen?.start, onChoose: (start, step) => setChosen(start && {start, step})}),
     chosen && h(Within, {key: chosen.start, ...chosen, now}),
-    items.length + gone.length + notifiers.length > 0 && h(Troubles, {items, total, gone, nodes, notifiers, now}),
+    items.length + gone.length + notifiers.length + lost > 0 && h(Troubles, {items, total, gone, nodes, notifiers, lostHosts, now}),
     h("div", {className: "two"}, h(Running, {items, open: data.counts.open_runs, now}), h(Next, {now})),
   );
 }

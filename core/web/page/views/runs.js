@@ -1,6 +1,6 @@
 // The runs of all jobs, the newest first.
 import {Fragment, h} from "../h.js";
-import {duration, kind, owner, result, when} from "../words.js";
+import {duration, kind, owner, place, result, when} from "../words.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {Table} from "../parts/table.js";
 import {Mark, Waiting} from "../parts/parts.js";
@@ -36,7 +36,7 @@ const toRow = (now) => (run) => ({
     when(Date.parse(run.scheduled_time), now),
     h(Fragment, null, h(Mark, {of: kind(run)}), h("a", {href: `#/runs/${run.id}`}, result(run, now))),
     run.duration_ms === null ? "" : duration(run.duration_ms),
-    run.node_id || "",
+    place(run),
   ],
 });
 
@@ -51,7 +51,7 @@ export function Runs({query, now}) {
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     error?.status === 404 ? h("p", {className: "quiet"}, "No job has this name.") : pages.length === 0 && h(Waiting, {what: "the runs", error}),
     pages.length > 0 && runs.length === 0 && !older && h("p", {className: "quiet"}, "There is no such run."),
-    runs.length > 0 && h(Table, {isPlain: true, columns: ["Job", "Due", "Result", "Took", "Node"], rows: runs.map(toRow(now))}),
+    runs.length > 0 && h(Table, {isPlain: true, columns: ["Job", "Due", "Result", "Took", "Ran on"], rows: runs.map(toRow(now))}),
     older,
   );
 }

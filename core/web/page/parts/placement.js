@@ -1,0 +1,56 @@
+// Where a job runs, in its form: on nodes or on hosts, and how a round goes over its hosts.
+import {Fragment, h} from "../h.js";
+import {may} from "../api.js";
+import {labelLines, readLabels, readPlacement, withOption, writePlacement} from "../document.js";
+import {Choice, Field, Names, Parsed} from "./form.js";
+
+const WHERE = [
+  ["any", "One of the nodes"],
+  ["all", "Each of them"],
+  ["leader", "The leader"],
+  ["host", "One host"],
+  ["hosts", "Each host that matches"],
+];
+/** Name, label, default and help. */
+const ROLLOUT = [
+  ["at_once", "Hosts at once", "all", "Such as 5 or 10%."],
+  ["first", "Hosts that go first", "0", "The others start once these have succeeded."],
+  ["stop_after", "Stop after failed hosts", "never", "Such as 2 or 5%."],
+  ["spread", "Spread the starts over", "0s", "Each host has its own offset."],
+  ["wait_for_absent", "Wait for an absent host", "1h", "Never beyond the next due time."],
+];
+
+const optionsOf = (where) => ({hosts: ROLLOUT, host: ROLLOUT.slice(-1)})[where] || [];
+
+const Rollout = ({where, rollout, onChange, errorOf}) =>
+  h("div", {className: "row"},
+    optionsOf(where).map(([name, label, placeholder, help]) =>
+      h(Field, {key: name, label, placeholder, help, value: rollout?.[name] ?? "", error: errorOf(`rollout/${name}`), onChange: ({target}) => onChange(withOption(rollout, name, target.value))}),
+    ),
+  );
+
+const withUser = ({user, ...config}, next) => (next ? {...config, user: next} : config);
+
+export function Placement({job, setJob, errorOf}) {
+  const chosen = readPlacement(job.placement);
+  const {where, tags, hosts, scope} = chosen;
+  const isOnHosts = where.startsWith("host");
+  const change = (name) => (value) => {
+    const next = {...chosen, [name]: value};
+    const kept = Object.entries(job.rollout || {}).filter(([option]) => optionsOf(next.where).some(([one]) => one === option));
+    setJob({...job, placement: writePlacement(next), rollout: kept.length > 0 ? Object.fromEntries(kept) : undefined});
+  };
+  const labels = {toLines: labelLines, fromLines: readLabels};
+  return h(Fragment, null,
+    h(Choice, {legend: "Runs on", name: "where", options: WHERE, chosen: where, onChange: change("where")}),
+    isOnHosts &&
+      h(Names, {label: "Names of the hosts, one a line", placeholder: "web-*", help: `* stands for any text.${where === "host" ? " The least loaded host that matches gets the run." : ""}`, value: hosts, error: errorOf("placement"), onChange: change("hosts")}),
+    where !== "leader" &&
+      h(Parsed, {...labels, label: `Only ${isOnHosts ? "hosts" : "nodes"} with these tags, one a line`, placeholder: "zone=b", value: tags, error: !isOnHosts && errorOf("placement"), onChange: change("tags")}),
+    isOnHosts && may("editor", true) && // the API fills in the scope of other callers
+      h(Parsed, {...labels, label: "Only hosts that are for this scope", placeholder: "team=web", help: "Only administrators may leave it empty.", value: scope, onChange: change("scope")}),
+    isOnHosts && job.executor === "shell" &&
+      h(Field, {label: "User on the host", placeholder: "chronos-jobs", help: "The host must allow it.", value: job.config.user || "", onChange: ({target}) => setJob({...job, config: withUser(job.config, target.value)})}),
+    isOnHosts && h(Rollout, {where, rollout: job.rollout, errorOf, onChange: (rollout) => setJob({...job, rollout})}),
+  );
+}

@@ -1,0 +1,149 @@
+// A run on many hosts: the grid, the output of one host, equal outputs in groups, and the list of the hosts.
+import {Fragment, h, useEffect, useRef, useState} from "../h.js";
+import {useApi} from "../api.js";
+import {STATES} from "../grid.js";
+import {capital, clockSeconds, count, duration, hostResult, kind, number, pattern, plain} from "../words.js";
+import {Grid, Shape} from "./grid.js";
+import {Output} from "./output-box.js";
+import {usePages} from "./pages.js";
+import {act, Action, Button, Confirm, joined, Mark, say, sayStarted, Waiting} from "./parts.js";
+import {Table} from "./table.js";
+
+const NAMED = 12; // hosts of a group
+const GROUPS = 5; // before "Show all"
+const POLL_MS = 2000; // no event tells of a single host
+
+const isOpen = (run) => run.status === "running" || run.status === "pending";
+
+/** How often the views of a run ask again. They also do when it ends, because this value changes then. */
+export const polling = (run) => ({topics: [], everyMs: isOpen(run) ? POLL_MS : undefined});
+
+/** Pause, resume, and the repetition on the hosts that failed. */
+export function RolloutActions({run}) {
+  const {id, hosts} = run;
+  const [isAsking, setAsking] = useState(false);
+  const left = hosts.failed + hosts.unknown;
+  const pause = () => act("POST", `executions/${id}/pause`, undefined, () => say("The run is paused. Hosts that have started will finish."));
+  const resume = () => act("POST", `executions/${id}/resume`, undefined, () => say("The run continues."));
+  const repeat = () => act("POST", `executions/${id}/replay`, {hosts: "failed"}, sayStarted);
+  if (isOpen(run)) return h(Action, {primary: hosts.paused, onClick: hosts.paused ? resume : pause}, hosts.paused ? "Resume" : "Pause");
+  return left > 0 && h(Fragment, null,
+    h(Action, {primary: true, onClick: () => setAsking(true)}, "Repeat on failed hosts"),
+    isAsking &&
+      h(Confirm, {title: `Repeat it on ${count(left, "host")}?`, action: "Repeat it there", otherwise: "Not now", onConfirm: repeat, onClose: () => setAsking(false)},
+        h("p", null, "It runs as it was, on each host where it failed or where its result is unknown. Hosts that were skipped get no run."),
+      ),
+  );
+}
+
+/** Ends the wait for a host that is away. */
+export function GiveUp({id, host}) {
+  const [isAsking, setAsking] = useState(false);
+  const giveUp = () => act("POST", `executions/${id}/hosts/${encodeURIComponent(host)}/give-up`, undefined, () => say(`The run does not wait for ${host} any more.`));
+  return h(Fragment, null,
+    h(Action, {onClick: () => setAsking(true)}, "Give up"),
+    isAsking &&
+      h(Confirm, {title: `Give up ${host}?`, action: "Give it up", otherwise: "Keep waiting", onConfirm: giveUp, onClose: () => setAsking(false)},
+        h("p", null, "Its place in the rollout and its locks become free. If the command has started on that host, it may still be running."),
+      ),
+  );
+}
+
+/** `visit` differs for each choice, which brings this part into view. */
+function OneHost({run, host, visit, now}) {
+  const {data, error} = useApi(`executions/${run.id}/hosts?name=${encodeURIComponent(host)}`, polling(run));
+  const ref = useRef(null);
+  const one = data?.hosts.find((other) => other.host === host);
+  const isFound = Boolean(one);
+  useEffect(() => {
+    ref.current?.scrollIntoView({block: "nearest"});
+  }, [visit, isFound]);
+  if (!one) return data ? h("p", {className: "quiet further"}, `Looking for ${host} in this run.`) : h(Waiting, {what: `host ${host}`, error});
+  const attempts = Array.from({length: one.attempts ?? Number(one.status === "success")}, (_, i) => ({attempt: i + 1})); // old successes keep no details
+  return h("section", {ref, className: "chosen"},
+    h("div", {className: "title"},
+      h("h2", null, h(Mark, {of: kind(one)}), h("a", {href: `#/hosts/${encodeURIComponent(host)}`}, host), ` ${hostResult(one, now)}`),
+      (one.status === "unknown" || (one.status === "pending" && one.reason?.startsWith("host_"))) && h(GiveUp, {id: run.id, host}),
+    ),
+    h(Output, {run: {id: run.id, job_name: `${run.job_name}-${host}`, status: one.status, attempts}, host}),
+  );
+}
+
+function Groups({run, link}) {
+  const {data} = useApi(`executions/${run.id}/outputs?hosts=${NAMED}`, polling(run));
+  const [all, setAll] = useState(false);
+  if (!data?.outputs.length) return null;
+  const groups = [...data.outputs].sort((a, b) => Number(a.status === "success") - Number(b.status === "success"));
+  return h("section", null,
+    h("h2", null, "Equal outputs"),
+    h("ul", {className: "versions"},
+      groups.slice(0, all ? undefined : GROUPS).map((group) =>
+        h("li", {key: group.group},
+          h("p", null, h(Mark, {of: kind(group)}), h("strong", null, count(group.count, "host")), ` ${hostResult(group, 0)}`),
+          h("p", {className: "quiet"}, joined(group.hosts.map(link)), group.count > group.hosts.length && ` and ${number(group.count - group.hosts.length)} more`),
+          group.output ? h("pre", {className: "code", tabIndex: 0}, group.output.split("\n").map(plain).join("\n")) : h("p", {className: "quiet"}, "No output."),
+          group.output_truncated && h("p", {className: "quiet"}, "This is a part of the output. Choose a host to see more."),
+        ),
+      ),
+    ),
+    groups.length > GROUPS && !all && h("p", {className: "further"}, h(Button, {onClick: () => setAll(true)}, `Show all ${groups.length} outputs`)),
+    data.ungrouped > 0 && h("p", {className: "quiet further"}, `The outputs of ${count(data.ungrouped, "other host")} are in no group. Choose a host to see its own.`),
+  );
+}
+
+function HostList({run, link, now}) {
+  const [status, setStatus] = useState(run.hosts.failed + run.hosts.unknown > 0 ? "failed,unknown" : "");
+  const [name, setName] = useState("");
+  const {pages, error, older} = usePages(`executions/${run.id}/hosts`, {status, name: pattern(name)}, now, [], {...polling(run), further: "Show more hosts"});
+  const rows = pages.flatMap((page) => page.hosts).map((one) => ({
+    key: one.host,
+    cells: [link(one.host), h(Fragment, null, h(Mark, {of: kind(one)}), hostResult(one, now)), one.started_at ? clockSeconds(Date.parse(one.started_at)) : "", one.duration_ms === null ? "" : duration(one.duration_ms)],
+  }));
+  const options = [["", "any"], ["failed,unknown", "failed or unknown"], ...Object.values(STATES).map((one) => [one.name, one.text])];
+  return h("section", null,
+    h("h2", null, "Each host"),
+    h("div", {className: "filters even"},
+      h("label", null, "Name", h("input", {value: name, placeholder: "any", onChange: ({target}) => setName(target.value)})),
+      h("label", null, "Result", h("select", {value: status, onChange: ({target}) => setStatus(target.value)}, options.map(([value, text]) => h("option", {key: value, value}, text)))),
+    ),
+    error && h("p", {className: "problem", role: "alert"}, capital(error.message)),
+    rows.length > 0 ? h(Table, {isPlain: true, columns: ["Host", "Result", "Started", "Took"], rows}) : pages.length > 0 && !older && h("p", {className: "quiet"}, "No host matches."),
+    older,
+  );
+}
+
+/** The states of all hosts. Their names do not change, and are most of the answer, so they are read once. */
+function useGrid(run) {
+  const [names, setNames] = useState([]);
+  const {data} = useApi(`executions/${run.id}/grid?names=${names.length !== run.hosts.total}`, polling(run));
+  useEffect(() => {
+    if (data?.names) setNames(data.names);
+  }, [data]);
+  return {states: data?.states.slice(0, names.length) || "", names};
+}
+
+/** `first`: the host that the address names. */
+export function Rollout({run, first, now}) {
+  const {states, names} = useGrid(run);
+  const [{host, visit}, setChosen] = useState({host: first, visit: 0});
+  const href = (name) => `#/runs/${run.id}?host=${encodeURIComponent(name)}`;
+  const choose = (name, event) => {
+    event?.preventDefault(); // a new address would open the view anew, without the filter of its list
+    history.replaceState(null, "", href(name));
+    setChosen({host: name, visit: visit + 1});
+  };
+  const link = (name) => h("a", {href: href(name), onClick: (event) => choose(name, event)}, name);
+  if (run.hosts.total === 0) return null;
+  return h(Fragment, null,
+    h("section", null,
+      h("h2", null, count(run.hosts.total, "host")),
+      h("ul", {className: "legend"},
+        Object.entries(STATES).map(([letter, {name, text}]) => run.hosts[name] > 0 && h("li", {key: letter}, h(Shape, {letter}), `${number(run.hosts[name])} ${text}`)),
+      ),
+      h(Grid, {states, names, chosen: host, onChoose: choose}),
+    ),
+    host && h(OneHost, {key: host, run, host, visit, now}),
+    h(Groups, {run, link}),
+    h(HostList, {run, link, now}),
+  );
+}

@@ -1,0 +1,102 @@
+// Host tokens: which machines may join, under which names and with which tags.
+import {Fragment, h, useRef, useState} from "../h.js";
+import {call, useApi} from "../api.js";
+import {readLabels} from "../document.js";
+import {count, number, pairs, when} from "../words.js";
+import {Choice, errorAt, Field, Lines} from "../parts/form.js";
+import {LISTED} from "../parts/lists.js";
+import {act, Action, Button, Check, Confirm, copy, explain, say, Title, Waiting} from "../parts/parts.js";
+import {Table} from "../parts/table.js";
+
+const ENDS = [["1h", "an hour"], ["24h", "a day"], ["30d", "30 days"], ["365d", "a year"]];
+
+/** The field for a host's `for`. */
+export const SCOPE = {label: "For the scope with these tags, one a line", placeholder: "team=web", help: "Its editors may run commands there. Empty: only administrators may."};
+export const readScope = (lines) => readLabels(lines, "/for");
+
+export const BackToHosts = ({to = "", text = ""}) =>
+  h("p", {className: "back"}, h("a", {href: "#/hosts"}, "Hosts"), to && h(Fragment, null, " / ", h("a", {href: `#/${to}`}, text)));
+
+export function JoinLine({token, now}) {
+  const line = useRef(null);
+  return h(Fragment, null,
+    h("p", {className: "lead", role: "status"},
+      `Run this line on ${token.uses_left === 1 ? "the machine" : `up to ${number(token.uses_left)} machines`} before ${when(Date.parse(token.expires_at), now)}. Copy it now: it is shown only once.`,
+    ),
+    h("pre", {className: "code form", ref: line}, token.command),
+    h("p", {className: "quiet"}, "Jobs run as ", h("code", null, "chronos-jobs"), ". With ", h("code", null, "--allow-user root"), ", the cluster has root on that machine."),
+    h("p", {className: "further"}, h(Button, {primary: true, onClick: () => copy(line.current)}, "Copy")),
+  );
+}
+
+function Revoke({token: {name, hosts}, onClose}) {
+  const [isRemoving, setRemoving] = useState(false);
+  const revoke = () =>
+    act("DELETE", `host-tokens/${encodeURIComponent(name)}?remove_hosts=${isRemoving}`, undefined, (answer) =>
+      say(`${name} is revoked.${answer.removed_hosts ? ` Removed ${count(answer.removed_hosts, "host")}.` : ""}`),
+    );
+  return h(Confirm, {title: `Revoke the host token ${name}?`, action: `Revoke ${name}`, onConfirm: revoke, onClose},
+    h("p", null, "No further machine can join with it. This cannot be undone."),
+    hosts > 0 && h(Check, {text: `Also remove the ${count(hosts, "host")} that joined with it`, checked: isRemoving, onChange: setRemoving}),
+  );
+}
+
+export function HostTokens({now}) {
+  const [leaving, setLeaving] = useState(null);
+  const {data, error} = useApi(`host-tokens?limit=${LISTED}`, {topics: ["host"]});
+  if (!data) return h(Waiting, {what: "the host tokens", error});
+  const rows = data.host_tokens.map((token) => ({
+    key: token.name,
+    cells: [
+      h(Fragment, null, token.name, token.ephemeral && h("span", {className: "quiet"}, "ephemeral hosts")),
+      token.names,
+      pairs(token.tags),
+      pairs(token.for),
+      h("a", {href: `#/hosts?token=${encodeURIComponent(token.name)}`}, count(token.hosts, "host")),
+      number(token.uses_left),
+      token.state === "expired" ? "expired" : when(Date.parse(token.expires_at), now),
+      h(Action, {needs: "administrator", onClick: () => setLeaving(token), "aria-label": `Revoke ${token.name}`}, "Revoke"),
+    ],
+  }));
+  return h(Fragment, null,
+    h(BackToHosts),
+    h(Title, {lead: "A machine needs a token only to join. After that it has its own key.", actions: h("a", {className: "button primary", href: "#/host-tokens/new"}, "Add hosts")}, "Host tokens"),
+    rows.length > 0 ? h(Table, {columns: ["Token", "Names", "Tags", "For", "Joined", "Uses left", "Ends", ""], rows}) : h("p", {className: "none"}, "There is no host token."),
+    data.next_cursor && h("p", {className: "quiet"}, `These are the first ${LISTED}. `, h("code", null, "chronosctl host token list"), " shows all."),
+    leaving && h(Revoke, {token: leaving, onClose: () => setLeaving(null)}),
+  );
+}
+
+export function NewHostToken({now}) {
+  const [draft, setDraft] = useState({name: "", names: "*", uses: "1", tags: [], for: [], expires_in: "1h", ephemeral: false});
+  const [problem, setProblem] = useState(null);
+  const [token, setToken] = useState(null);
+  const set = (name) => (value) => setDraft({...draft, [name]: value});
+  const lines = (name) => ({value: draft[name], error: errorAt(problem, name), onChange: set(name)});
+  const typed = (name) => ({required: true, value: draft[name], error: problem?.errors?.find((one) => one.field === `/${name}`)?.message, onChange: (event) => set(name)(event.target.value)});
+  const create = async (event) => {
+    event.preventDefault();
+    try {
+      setToken(await call("POST", "host-tokens", {...draft, uses: Number(draft.uses), tags: readLabels(draft.tags), for: readScope(draft.for)}));
+    } catch (error) {
+      setProblem(error);
+    }
+  };
+  return h(Fragment, null,
+    h(BackToHosts, {to: "host-tokens", text: "Host tokens"}),
+    h("h1", null, token ? `The host token ${token.name}` : "Add hosts"),
+    token
+      ? h(JoinLine, {token, now})
+      : h("form", {className: "form", onSubmit: create},
+          h(Field, {label: "Name of the token", autoFocus: true, ...typed("name")}),
+          h(Field, {label: "Names that the hosts may have", help: "Such as web-*. A machine joins under its own name.", ...typed("names")}),
+          h(Field, {label: "Number of hosts", type: "number", min: 1, ...typed("uses")}),
+          h(Lines, {label: "Tags that they get, one a line", placeholder: "role=web", ...lines("tags")}),
+          h(Lines, {...SCOPE, ...lines("for")}),
+          h(Choice, {legend: "The token ends after", name: "ends", options: ENDS, chosen: draft.expires_in, onChange: set("expires_in")}),
+          h(Check, {text: "Ephemeral: remove a host an hour after it is lost", checked: draft.ephemeral, onChange: set("ephemeral")}),
+          problem && h("p", {className: "field problem", role: "alert"}, `Not made. ${explain(problem)}`),
+          h("div", {className: "actions"}, h(Action, {needs: "administrator", primary: true, type: "submit"}, "Make the token"), h("a", {className: "button", href: "#/hosts"}, "Leave without one")),
+        ),
+  );
+}

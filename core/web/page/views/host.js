@@ -1,0 +1,121 @@
+// One host: what it is, what ran on it, and what an operator can do with it.
+import {Fragment, h, useState} from "../h.js";
+import {call, may, useApi} from "../api.js";
+import {labelLines, mergePatch, readLabels} from "../document.js";
+import {count, duration, hostMark, hostResult, kind, pairs, when} from "../words.js";
+import {errorAt, Lines} from "../parts/form.js";
+import {usePages} from "../parts/pages.js";
+import {act, Action, Confirm, explain, JobLink, Mark, say, Title, Waiting} from "../parts/parts.js";
+import {Table} from "../parts/table.js";
+import {BackToHosts, JoinLine, readScope, SCOPE} from "./host-tokens.js";
+
+const pathOf = (name) => `hosts/${encodeURIComponent(name)}`;
+
+function lead(host, now) {
+  const since = when(Date.parse(host.since), now);
+  return [
+    host.status === "lost" ? `Lost since ${since}. On that machine, "chronos agent status" says why.` : `Up since ${since}.`,
+    host.draining && "Draining: it gets no new runs.",
+    host.paused && "Paused on the machine, with \"chronos agent pause\".",
+    host.awaits_replacement && "It waits for another machine to join with its name.",
+    host.running > 0 && `${count(host.running, "open run")}.`,
+  ].filter(Boolean).join(" ");
+}
+
+const facts = (host, now) =>
+  [
+    ["Tags", pairs(host.tags) || "none"],
+    ["For", pairs(host.for) || "administrators only"],
+    ["Users", host.users.join(", ")],
+    ["Executors", host.executors.join(", ")],
+    ["System", [host.system, host.architecture].filter(Boolean).join(", ")],
+    ["Agent", host.version],
+    ["Connected to", host.node_id],
+    ["Joined", `${when(Date.parse(host.joined_at), now)}, ${host.token ? `with the token ${host.token}` : "locally"}`],
+    ["Ephemeral", host.ephemeral && "removed an hour after it is lost"],
+    ["Key", h("code", null, host.key)],
+  ].filter(([, value]) => value);
+
+function Runs({name, now}) {
+  const {pages, error, older} = usePages(`${pathOf(name)}/runs`, {}, now, ["run"], {everyMs: 5000}); // no event tells of a single host
+  const rows = pages.flatMap((page) => page.runs).map((run) => ({
+    key: run.execution,
+    cells: [
+      h(JobLink, {name: run.job_name}),
+      when(Date.parse(run.scheduled_time), now),
+      h(Fragment, null, h(Mark, {of: kind(run)}), h("a", {href: `#/runs/${run.execution}?host=${name}`}, hostResult(run, now))),
+      run.duration_ms === null ? "" : duration(run.duration_ms),
+    ],
+  }));
+  return h("section", null,
+    h("div", {className: "title"}, h("h2", null, "Runs"), may("editor") && h("a", {href: `#/new?host=${name}`}, "New job on this host")),
+    pages.length === 0 && h(Waiting, {what: "its runs", error}),
+    rows.length > 0 ? h(Table, {isPlain: true, columns: ["Job", "Due", "Result", "Took"], rows}) : pages.length > 0 && h("p", {className: "quiet"}, "There is no run on it."),
+    older,
+  );
+}
+
+function Actions({host: {name, draining}, onReplaced}) {
+  const [asked, setAsked] = useState("");
+  const path = pathOf(name);
+  const drain = () => act("PATCH", path, {draining: !draining}, () => say(draining ? `${name} gets runs again.` : `${name} gets no new runs. Those that have started will finish.`));
+  const remove = () =>
+    act("DELETE", path, undefined, () => {
+      location.hash = "#/hosts";
+      say(`${name} is removed.`);
+    });
+  const ask = (verb, onConfirm, ...lines) =>
+    asked === verb && h(Confirm, {title: `${verb} ${name}?`, action: `${verb} ${name}`, onConfirm, onClose: () => setAsked("")}, h("ul", null, lines.map((line) => h("li", {key: line}, line))));
+  return h(Fragment, null,
+    h(Action, {everywhere: true, onClick: drain}, draining ? "Stop draining" : "Drain"),
+    h(Action, {needs: "administrator", onClick: () => (location.hash = `#/hosts/${name}/edit`)}, "Edit"),
+    ["Replace", "Remove"].map((verb) => h(Action, {key: verb, needs: "administrator", onClick: () => setAsked(verb)}, verb)),
+    ask("Replace", () => act("POST", `${path}/replace`, {}, onReplaced), "You get a token with which one new or reinstalled machine joins under this name.", "The host keeps its tags, its scope and its history."),
+    ask("Remove", remove, "Its agent is refused from now on, and it gets no further run.", "To come back, the machine must join with a new token."),
+  );
+}
+
+export function Host({name, now}) {
+  const {data: host, error} = useApi(pathOf(name), {topics: ["host", "run"]});
+  const [token, setToken] = useState(null);
+  if (!host) return h(Waiting, {what: `host ${name}`, error, list: "hosts"});
+  return h(Fragment, null,
+    h(BackToHosts),
+    h(Title, {lead: lead(host, now), actions: h(Actions, {host, onReplaced: setToken})}, h(Mark, {of: hostMark(host)}), name),
+    token && h("section", null, h(JoinLine, {token, now})),
+    h("div", {className: "sides"},
+      h(Runs, {name, now}),
+      h("section", null, h("h2", null, "Facts"), h("dl", null, facts(host, now).map(([term, value]) => h("div", {key: term}, h("dt", null, term), h("dd", null, value))))),
+    ),
+  );
+}
+
+/** Sends only what was changed, so it keeps what others change meanwhile. */
+export function EditHost({name}) {
+  const {data, error} = useApi(pathOf(name), {topics: []});
+  const [edit, setEdit] = useState(null); // {base, tags, scope}: as in the editor
+  const [problem, setProblem] = useState(null);
+  if (!data) return h(Waiting, {what: `host ${name}`, error, list: "hosts"});
+  const draft = edit || {base: data, tags: labelLines(data.tags), scope: labelLines(data.for)};
+  const save = async (event) => {
+    event.preventDefault();
+    try {
+      const scope = readScope(draft.scope);
+      await call("PATCH", pathOf(name), {tags: mergePatch(draft.base.tags, readLabels(draft.tags)), ...(pairs(scope) !== pairs(draft.base.for) && {for: scope})});
+      location.hash = `#/hosts/${name}`;
+      say(`${name} is saved.`);
+    } catch (reason) {
+      setProblem(reason);
+    }
+  };
+  return h(Fragment, null,
+    h(BackToHosts, {to: `hosts/${name}`, text: name}),
+    h("h1", null, `Edit ${name}`),
+    h("form", {className: "form", onSubmit: save},
+      h(Lines, {label: "Tags, one a line", placeholder: "role=web", help: "Jobs choose their hosts by name and tags.", value: draft.tags, error: errorAt(problem, "tags"), onChange: (tags) => setEdit({...draft, tags})}),
+      h(Lines, {...SCOPE, value: draft.scope, error: errorAt(problem, "for"), onChange: (scope) => setEdit({...draft, scope})}),
+      problem && h("p", {className: "field problem", role: "alert"}, `Not saved. ${explain(problem)}`),
+      h("div", {className: "actions"}, h(Action, {needs: "administrator", primary: true, type: "submit"}, "Save"), h("a", {className: "button", href: `#/hosts/${name}`}, "Leave without saving")),
+    ),
+  );
+}

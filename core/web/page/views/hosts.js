@@ -1,0 +1,83 @@
+// All hosts: how many are up, and which are not.
+import {Fragment, h} from "../h.js";
+import {may, useApi} from "../api.js";
+import {count, hostMark, number, pairs, pattern, when} from "../words.js";
+import {useFilter, usePages} from "../parts/pages.js";
+import {Mark, Title, Waiting} from "../parts/parts.js";
+import {Table} from "../parts/table.js";
+
+const NONE = {name: "", tag: "", status: "", token: ""};
+const STATUSES = [["", "All"], ["up", "Up"], ["lost", "Lost"], ["draining", "Draining"], ["paused", "Paused"]];
+
+const NoHosts = () =>
+  h("div", {className: "narrow"},
+    h("h1", null, "No hosts yet"),
+    h("p", {className: "lead"}, "A host is a machine with an agent. It runs jobs as cron does, and knows only its own runs."),
+    may("administrator")
+      ? h(Fragment, null,
+          h("h2", null, "Add the first one"),
+          h("ol", {className: "steps"},
+            h("li", null, "Set ", h("code", null, "agents.address"), " in the configuration of the nodes."),
+            h("li", null, "Install the package ", h("code", null, "chronos-agent"), " on the machine."),
+            h("li", null, "Create a host token, and run the line that it shows on the machine."),
+          ),
+          h("p", {className: "starts"}, h("a", {className: "button primary", href: "#/host-tokens/new"}, "Add hosts"), " ", h("a", {className: "button", href: "#/host-tokens"}, "Host tokens")),
+          h("p", {className: "quiet"}, "On the machine of a node, ", h("code", null, "sudo chronos agent join --local"), " needs no token and no address."),
+        )
+      : h("p", {className: "starts"}, "An administrator adds hosts, and says which teams may use them."),
+  );
+
+function Filters({filter, setFilter, counts}) {
+  const set = (name) => (event) => setFilter({...filter, [name]: event.target.value});
+  const input = (name, text, placeholder) =>
+    h("label", {className: `by-${name}`}, h("span", {className: "hidden"}, text), h("input", {type: "search", placeholder, spellCheck: false, value: filter[name], onChange: set(name)}));
+  return h("form", {className: "filters", role: "search", onSubmit: (event) => event.preventDefault()},
+    input("name", "Find a host", "Name, or web-*"),
+    input("tag", "Tag", "Tag, such as role=web"),
+    h("fieldset", {className: "choice"},
+      h("legend", {className: "hidden"}, "Status"),
+      STATUSES.map(([value, text]) =>
+        h("label", {key: value},
+          h("input", {type: "radio", name: "status", value, checked: filter.status === value, onChange: set("status")}),
+          h("span", null, text, " ", h("b", null, counts && number(counts[value || "all"]))),
+        ),
+      ),
+    ),
+  );
+}
+
+const toRow = (now) => (host) => ({
+  key: host.name,
+  cells: [
+    h("a", {href: `#/hosts/${host.name}`}, host.name),
+    h(Fragment, null, h(Mark, {of: hostMark(host)}), host.status, host.status === "lost" && ` since ${when(Date.parse(host.since), now)}`),
+    pairs(host.tags),
+    host.system || "",
+    host.version || "",
+  ],
+});
+
+export function Hosts({query, now}) {
+  const [filter, setFilter] = useFilter(NONE, query, "hosts");
+  const {name, tag, ...rest} = filter;
+  const [, key, value] = /^([^=]+)=(.+)$/.exec(tag.trim()) || [];
+  const {pages, error, older} = usePages("hosts", {...rest, name: pattern(name), [`tag.${key}`]: value}, now, ["host"], {further: "Show 50 more"});
+  const {data: any, error: failure} = useApi("hosts?limit=1", {topics: ["host"]}); // whatever the filter
+  const counts = pages[0]?.counts;
+  const hosts = pages.flatMap((page) => page.hosts);
+  if (!any) return h(Waiting, {what: "the hosts", error: failure});
+  if (any.counts.all === 0) return h(NoHosts);
+  const actions = may("administrator") && h(Fragment, null,
+    h("a", {className: "button", href: "#/host-tokens"}, "Host tokens"),
+    h("a", {className: "button primary", href: "#/host-tokens/new"}, "Add hosts"),
+  );
+  return h(Fragment, null,
+    h(Title, {actions, lead: filter.token && `Only those that joined with the token ${filter.token}.`}, counts ? count(counts.all, "host") : "Hosts"),
+    h(Filters, {filter, setFilter, counts}),
+    error?.status && h("p", {className: "problem", role: "alert"}, error.message),
+    hosts.length > 0
+      ? h(Table, {isPlain: true, columns: ["Host", "Status", "Tags", "System", "Agent"], rows: hosts.map(toRow(now))})
+      : counts && h("p", {className: "quiet"}, "No host matches. ", h("button", {type: "button", onClick: () => setFilter(NONE)}, "Show all hosts")),
+    older,
+  );
+}
