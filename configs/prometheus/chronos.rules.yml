@@ -250,3 +250,42 @@ groups:
           severity: critical
         annotations:
           summary: "The Chronos job {{ $labels.job_name }} has been due for {{ $value | humanizeDuration }} and has not started"
+
+  # Every node reports all hosts of the cluster, and its own links.
+  - name: chronos-hosts
+    rules:
+      # A reboot takes less than five minutes.
+      - alert: ChronosHostsLost
+        expr: min by (job) (chronos_hosts{status="lost"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} Chronos hosts are lost"
+
+      - alert: ChronosManyHostsLost
+        expr: >-
+          min by (job) (chronos_hosts{status="lost"}) >= 3
+          and min by (job) (chronos_hosts{status="lost"}) > max by (job) (sum by (job, instance) (chronos_hosts)) / 3
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} Chronos hosts are lost, more than a third of all"
+
+      - alert: ChronosAgentLinksNearLimit
+        expr: chronos_agent_links / (chronos_agent_links_max > 0) > 0.9
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Chronos node {{ $labels.instance }} uses {{ $value | humanizePercentage }} of agents.max_connections"
+
+      # One refusal does not last for 15 minutes; an agent that keeps trying does. The excluded reasons need no action.
+      - alert: ChronosAgentsRefused
+        expr: sum by (job, reason) (increase(chronos_agent_links_refused_total{reason!~"handshake|elsewhere|superseded"}[10m])) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Chronos keeps refusing agents ({{ $labels.reason }})"

@@ -469,3 +469,64 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: chronos, notifier: ops}
             exp_annotations: {summary: "The Chronos notifier ops cannot deliver its messages"}
+
+  - name: a host reboots, a token is mistyped once, and a port scanner calls
+    interval: 30s
+    input_series:
+      - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x60'}
+      - {series: 'chronos_hosts{job="chronos",instance="n1",status="up"}', values: '100x9 99x6 100x43'}
+      - {series: 'chronos_hosts{job="chronos",instance="n1",status="lost"}', values: '0x9 1x6 0x43'}
+      - {series: 'chronos_hosts{job="chronos",instance="n2",status="lost"}', values: '1x60'} # cut off, with old state
+      - {series: 'chronos_agent_links{job="chronos",instance="n1"}', values: '90x60'}
+      - {series: 'chronos_agent_links_max{job="chronos",instance="n1"}', values: '100x60'}
+      - {series: 'chronos_agent_links{job="chronos",instance="n2"}', values: '0x60'}
+      - {series: 'chronos_agent_links_max{job="chronos",instance="n2"}', values: '0x60'} # takes no agents
+      - {series: 'chronos_agent_links_refused_total{job="chronos",instance="n1",reason="token"}', values: '0x5 1x54'}
+      - {series: 'chronos_agent_links_refused_total{job="chronos",instance="n1",reason="handshake"}', values: '0+3x60'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
+        eval_time: 30m
+        exp_samples: []
+
+  - name: four hosts are lost, and later most of them
+    interval: 30s
+    input_series:
+      - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x60'}
+      - {series: 'chronos_hosts{job="chronos",instance="n1",status="up"}', values: '96x29 60x30'}
+      - {series: 'chronos_hosts{job="chronos",instance="n1",status="lost"}', values: '4x29 40x30'}
+      - {series: 'chronos_hosts{job="chronos",instance="n2",status="up"}', values: '96x29 60x30'}
+      - {series: 'chronos_hosts{job="chronos",instance="n2",status="lost"}', values: '4x29 40x30'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="ChronosHostsLost"}', value: 1}
+          - {labels: '{alertname="ChronosManyHostsLost"}', value: 1}
+    alert_rule_test:
+      - {alertname: ChronosManyHostsLost, eval_time: 19m, exp_alerts: []}
+      - alertname: ChronosManyHostsLost
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: chronos}
+            exp_annotations: {summary: "40 Chronos hosts are lost, more than a third of all"}
+
+  - name: a node is nearly full of agents, and one agent keeps trying a wrong token
+    interval: 30s
+    input_series:
+      - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x60'}
+      - {series: 'chronos_agent_links{job="chronos",instance="n1"}', values: '95x60'}
+      - {series: 'chronos_agent_links_max{job="chronos",instance="n1"}', values: '100x60'}
+      - {series: 'chronos_agent_links_refused_total{job="chronos",instance="n1",reason="token"}', values: '0+1x60'}
+      - {series: 'chronos_agent_links_refused_total{job="chronos",instance="n2",reason="token"}', values: '0+1x60'}
+    promql_expr_test:
+      - expr: 'count by (alertname, reason) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="ChronosAgentLinksNearLimit"}', value: 1}
+          - {labels: '{alertname="ChronosAgentsRefused", reason="token"}', value: 1}
+    alert_rule_test:
+      - alertname: ChronosAgentLinksNearLimit
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: chronos, instance: n1}
+            exp_annotations: {summary: "Chronos node n1 uses 95% of agents.max_connections"}

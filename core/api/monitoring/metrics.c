@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "api/monitoring/events.h"
+#include "api/monitoring/host_metrics.h"
 #include "api/monitoring/monitoring_internal.h"
 
 static void gauge(struct buffer *out, const char *name, const char *help, double value)
@@ -308,6 +309,7 @@ static void write_node(struct api *api, struct buffer *out)
     cluster_metrics(api, out);
     scheduler_metrics(api, out);
     run_metrics(api, out);
+    host_metrics_write(api, out);
     http_metrics(api, out);
     trace_metrics(api, out);
     loop_metrics(out);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "api/monitoring/events.h"
+#include "api/monitoring/host_metrics.h"
 #include "api/monitoring/monitoring_internal.h"
 
 /* A run that was skipped because no node was available in time counts as a missed due time. */
@@ -25,6 +26,8 @@ void monitoring_changes(struct api *api, const struct state_changes *changes)
         const struct state_change *change = &changes->items[i];
         if (change->kind == CHANGE_CLOSED)
             count_run(api, change);
+        else if (change->kind == CHANGE_HOST_RUN)
+            host_metrics_count(api, change);
         else if (change->kind == CHANGE_DROPPED)
             api->monitoring->dropped_by_reason[change->reason] += change->count;
     }

@@ -13,6 +13,7 @@ struct monitoring {
     uint64_t runs_by_status[RUN_STATUS_COUNT];     /* finished runs since the start */
     struct histogram run_times;                    /* from the first start to the end of these runs */
     uint64_t messages_by_status[RUN_STATUS_COUNT]; /* those of notifiers */
+    uint64_t host_runs_by_status[RUN_STATUS_COUNT];
     uint64_t dropped_by_reason[REASON_COUNT];
 };
 

@@ -1,0 +1,79 @@
+#include "api/monitoring/host_metrics.h"
+
+#include "api/monitoring/monitoring_internal.h"
+#include "hub/hub.h"
+#include "state/hosts/read.h"
+
+static void gauge(struct buffer *out, const char *name, const char *help, int64_t value)
+{
+    metrics_head(out, name, "gauge", help);
+    buffer_appendf(out, "%s %lld\n", name, (long long)value);
+}
+
+static void sample(struct buffer *out, const char *name, const char *label, const char *value, uint64_t count)
+{
+    buffer_appendf(out, "%s{%s=\"%s\"} %llu\n", name, label, value, (unsigned long long)count);
+}
+
+void host_metrics_count(struct api *api, const struct state_change *change)
+{
+    if (change->host_phase == HOST_ENDED && change->is_new_status)
+        api->monitoring->host_runs_by_status[change->status]++;
+}
+
+static void write_census(const struct api *api, struct buffer *out)
+{
+    static const char name[] = "chronos_hosts";
+    struct host_census census;
+    struct state_view view;
+    struct error err;
+    enum status status = state_view_begin(cluster_state(api->config.cluster), &view, &err);
+    if (status == STATUS_OK) {
+        status = state_get_census(&view, &census, &err);
+        state_view_end(&view);
+    }
+    if (status != STATUS_OK) {
+        LOG_WARN("the metrics of hosts cannot be read", LOG_ERROR_FIELD(&err));
+        return;
+    }
+    metrics_head(out, name, "gauge", "Hosts of the cluster, by status.");
+    sample(out, name, "status", "up", (uint64_t)(census.hosts - census.lost - census.draining - census.paused));
+    sample(out, name, "status", "lost", (uint64_t)census.lost);
+    sample(out, name, "status", "draining", (uint64_t)census.draining);
+    sample(out, name, "status", "paused", (uint64_t)census.paused);
+    gauge(out, "chronos_open_host_runs", "Host runs that have not ended.", census.open_runs);
+}
+
+static void write_ends(const struct api *api, struct buffer *out)
+{
+    static const char name[] = "chronos_host_runs_total";
+    metrics_head(out, name, "counter", "Host runs that ended, by status.");
+    for (int status = RUN_SUCCESS; status < RUN_STATUS_COUNT; status++)
+        sample(out, name, "status", run_status_name((enum run_status)status),
+               api->monitoring->host_runs_by_status[status]);
+}
+
+static void write_links(const struct api *api, struct buffer *out)
+{
+    static const char handshakes[] = "chronos_agent_handshakes_total", refused[] = "chronos_agent_links_refused_total";
+    struct hub_stats stats = {.is_listening = false};
+    if (api->config.hub != NULL)
+        hub_stats_get(api->config.hub, &stats);
+    gauge(out, "chronos_agent_links", "Connections of agents to this node.", stats.connections);
+    gauge(out, "chronos_agent_links_max", "Their limit; 0 if this node takes no agents.",
+          stats.is_listening ? stats.connections_max : 0);
+    metrics_head(out, handshakes, "counter", "TLS handshakes with agents, by kind.");
+    sample(out, handshakes, "kind", "full", stats.handshakes_full);
+    sample(out, handshakes, "kind", "resumed", stats.handshakes_resumed);
+    metrics_head(out, refused, "counter", "Links of agents that were refused or closed, by reason.");
+    sample(out, refused, "reason", "handshake", stats.handshakes_failed);
+    for (uint32_t code = 1; code < LINK_REFUSED_COUNT; code++)
+        sample(out, refused, "reason", link_refusal_name(code), stats.refusals[code]);
+}
+
+void host_metrics_write(const struct api *api, struct buffer *out)
+{
+    write_census(api, out);
+    write_ends(api, out);
+    write_links(api, out);
+}
