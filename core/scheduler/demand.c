@@ -96,9 +96,10 @@ static struct demand *demand_of_job(struct scheduler *s, const struct job_spec *
     const struct membership membership = job_find_team(s, spec->serial);
     const struct demand_head head = {.teams_version = membership.teams_version,
                                      .placement = (uint16_t)spec->placement,
-                                     .is_internal = spec->rules.tells != 0 || strcmp(spec->name, BACKUP_JOB) == 0};
+                                     .is_internal = spec->rules.tells != 0 || strcmp(spec->name, BACKUP_JOB) == 0,
+                                     .is_on_hosts = spec->rules.hosts.size > 0};
     key_begin(&key, head, membership.team, "", spec->executor);
-    for (uint32_t i = 0; i < spec->node_tag_count; i++)
+    for (uint32_t i = 0; i < spec->node_tag_count && !head.is_on_hosts; i++)
         key_add_text(&key, spec->node_tags[i]);
     return demand_ref(s, &key);
 }
@@ -145,11 +146,13 @@ void demand_describe(const struct demand *demand, char *out, size_t size)
 }
 
 /* A pinned run stays on its node, whatever the job's placement is. Only the team can keep it from there. */
-struct demand *demand_of_run(struct scheduler *s, const struct job *job, const char *executor, const char *node)
+struct demand *demand_of_run(struct scheduler *s, const struct job *job, const char *executor, const char *node,
+                             bool is_on_hosts)
 {
     struct demand_key key;
     struct demand_head head = job != NULL ? job->demand->head : (struct demand_head){.placement = PLACEMENT_ANY};
     const bool is_free = job != NULL && node[0] == '\0';
+    head.is_on_hosts = is_on_hosts;
     if (!is_free)
         head.placement = PLACEMENT_ANY;
     key_begin(&key, head, job != NULL ? job->demand->team->name : "", node, executor);
@@ -178,7 +181,7 @@ enum status run_pin(struct scheduler *s, struct run *run, const char *node)
 {
     if (strcmp(node_of(run->demand), node) == 0)
         return STATUS_OK;
-    struct demand *demand = demand_of_run(s, run->job, executor_of(run->demand), node);
+    struct demand *demand = demand_of_run(s, run->job, executor_of(run->demand), node, false);
     if (demand == NULL)
         return STATUS_NO_MEMORY;
     ask_for(s, run, demand);
@@ -193,7 +196,8 @@ static enum status replace_demand(struct scheduler *s, struct job *job, struct d
         return STATUS_NO_MEMORY;
     job->demand = demand;
     for (struct run *run = demand != before ? job_oldest_run(job) : NULL; run != NULL; run = run->job_previous) {
-        struct demand *changed = demand_of_run(s, job, executor_of(run->demand), node_of(run->demand));
+        struct demand *changed =
+            demand_of_run(s, job, executor_of(run->demand), node_of(run->demand), run->demand->head.is_on_hosts);
         if (changed == NULL)
             return STATUS_NO_MEMORY;
         node_vacate(s, run);
@@ -277,7 +281,7 @@ bool demand_has_node(const struct scheduler *s, struct demand *demand)
     for (uint32_t i = 0; i < s->node_count; i++)
         if ((nodes & 1U << i) != 0 && s->nodes[i].health != NODE_LOST)
             return true;
-    return false;
+    return demand->head.is_on_hosts;
 }
 
 /* --- waiting runs --- */

@@ -110,6 +110,9 @@ static void release_item(struct scheduler *s, enum command_type type, const unio
     case COMMAND_HOLD:
         watched_release(s, item->serial);
         break;
+    case COMMAND_HOST_STEP:
+        rollout_release(s, &item->execution);
+        break;
     case COMMAND_NOTE:
         note_release(s, &item->execution);
         break;
@@ -128,6 +131,8 @@ static void release_item(struct scheduler *s, enum command_type type, const unio
 void flight_release(struct scheduler *s, struct flight *flight)
 {
     s->rewinds -= flight->type == COMMAND_REWIND;
+    if (flight->type == COMMAND_HOST_PRESENCE)
+        losses_release(s);
     while (flight->place_count > 0)
         place_free(s, &flight->places[--flight->place_count]);
     flight->used = false;

@@ -6,7 +6,7 @@
 #include "base/codec.h"
 #include "scheduler/scheduler_internal.h"
 
-enum { JOBS_PER_TURN = 4096 };
+enum { JOBS_PER_TURN = 4096, HOSTS_PER_TURN = 50000 };
 
 uint64_t hold_hash(const char *why)
 {
@@ -39,6 +39,10 @@ static void find_hold(struct scheduler *s, struct job *job, bool is_held, char w
     if (rules != NULL && rules->variables.size > 0 && s->config.lacks_key != NULL &&
         s->config.lacks_key(s->config.key_arg, rules->variables, why))
         return;
+    if (rules != NULL && rules->hosts.size > 0) {
+        hosts_find_hold(s, job->rules, is_held, why);
+        return;
+    }
     (void)job_follow_teams(s, job);         /* the demand is current either way */
     (void)lacks_node(s, job, is_held, why); /* it writes the answer */
 }
@@ -103,7 +107,8 @@ static void scan_jobs(struct scheduler *s)
 {
     struct job *job = NULL;
     const int most = s->teams.count > 0 ? TEAM_LOOKUPS_PER_TURN : JOBS_PER_TURN;
-    for (int i = 0; i < most && (job = job_table_next(&s->jobs, &s->holds.cursor)) != NULL; i++)
+    for (int i = 0;
+         i < most && s->holds.work < HOSTS_PER_TURN && (job = job_table_next(&s->jobs, &s->holds.cursor)) != NULL; i++)
         hold_watch(s, job);
     s->holds.is_scanning = job != NULL;
     s->again |= s->holds.is_scanning;

@@ -5,6 +5,9 @@
 #include "base/codec.h"
 #include "scheduler/scheduler_internal.h"
 
+/* Of the temporary job of `chronosctl host run`, whose user sees the result anyway. */
+#define HOST_RUN_TAG "chronosctl=host-run"
+
 static const char *short_name(const struct rules *notifier)
 {
     return notifier->name + sizeof NOTIFIER_PREFIX - 1;
@@ -15,6 +18,9 @@ bool notifier_chooses(const struct scheduler *s, const struct rules *notifier, u
     const struct job *job = scheduler_job(s, serial);
     if (job != NULL && job->rules != NULL && texts_have(job->rules->given.notify, short_name(notifier)))
         return true;
+    if (job != NULL && job->demand->head.is_on_hosts && s->config.selects != NULL &&
+        s->config.selects(s->config.arg, serial, (struct bytes){NULL, 0}, texts_one(HOST_RUN_TAG)))
+        return false;
     if (notifier->given.tells_of.size == 0)
         return true;
     return s->config.selects != NULL &&
@@ -29,6 +35,9 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
     if (!notifier->job->enabled || texts_have(event->told, notifier->name) ||
         (alert != NULL && (int64_t)load_be64(event->key.bytes) < alert->given_up.index))
         return false;
+    if (event->serial == 0) /* about hosts */
+        return notifier->given.tells_of.size == 0 &&
+               (notifier->given.tells >> (event->kind == EVENT_HOSTS_LOST ? EVENT_FAILED : EVENT_RECOVERED) & 1) != 0;
     if (event->notifier != 0)
         return event->notifier == notifier->job->serial;
     return (notifier->given.tells >> event->kind & 1) != 0 &&

@@ -29,7 +29,7 @@ struct place place_take(struct scheduler *s, const struct place_request *request
 {
     const struct place place = {.team = request->demand->team,
                                 .job = job_share_ref(s, request->serial),
-                                .node = (int8_t)request->node,
+                                .node = (int8_t)(request->demand->head.is_on_hosts ? -1 : request->node),
                                 .is_catchup = request->is_catchup,
                                 .is_internal = request->demand->head.is_internal,
                                 .is_deferred = request->is_deferred && request->node >= 0 &&
@@ -58,14 +58,15 @@ static bool needs_no_place(const struct run *run)
 
 void node_occupy(struct scheduler *s, struct run *run)
 {
-    if (run->node < 0 || !run_is_under_way(run))
+    if ((run->node < 0 && !run->demand->head.is_on_hosts) || !run_is_under_way(run))
         return;
-    run->place =
-        place_take(s, &(struct place_request){.demand = run->demand,
-                                              .serial = run->serial,
-                                              .node = s->nodes[run->node].session == run->session ? run->node : -1,
-                                              .is_catchup = run->trigger == TRIGGER_CATCHUP,
-                                              .is_deferred = needs_no_place(run)});
+    run->place = place_take(
+        s,
+        &(struct place_request){.demand = run->demand,
+                                .serial = run->serial,
+                                .node = run->node >= 0 && s->nodes[run->node].session == run->session ? run->node : -1,
+                                .is_catchup = run->trigger == TRIGGER_CATCHUP,
+                                .is_deferred = needs_no_place(run)});
 }
 
 void node_vacate(struct scheduler *s, struct run *run)

@@ -14,10 +14,14 @@ static struct bytes move_texts(char **at, struct bytes texts)
     return moved;
 }
 
-static enum status copy_rules(struct rules *rules, const struct job_rules *given)
+static enum status copy_rules(struct rules *rules, const struct job_spec *spec)
 {
+    const struct job_rules *given = &spec->rules;
+    const uint32_t tag_count = given->hosts.size > 0 ? spec->node_tag_count : 0;
     size_t size = given->exclude.size + given->only.size + given->locks.size + given->notify.size +
                   given->tells_of.size + given->variables.size + given->hosts.size + given->hosts_for.size;
+    for (uint32_t i = 0; i < tag_count; i++)
+        size += strlen(spec->node_tags[i]) + 1;
     char *texts = malloc(size > 0 ? size : 1), *at = texts;
     if (texts == NULL)
         return STATUS_NO_MEMORY;
@@ -32,6 +36,9 @@ static enum status copy_rules(struct rules *rules, const struct job_rules *given
     rules->given.variables = move_texts(&at, given->variables);
     rules->given.hosts = move_texts(&at, given->hosts);
     rules->given.hosts_for = move_texts(&at, given->hosts_for);
+    rules->host_tags = (struct bytes){at, 0};
+    for (uint32_t i = 0; i < tag_count; i++)
+        rules->host_tags.size += move_texts(&at, texts_one(spec->node_tags[i])).size;
     rules->given.ping_key = (struct bytes){NULL, 0}; /* a secret that the scheduler does not need */
     rules->calendars_version = 0;
     return STATUS_OK;
@@ -77,7 +84,7 @@ enum status rules_set(struct scheduler *s, struct job *job, const struct job_spe
         return STATUS_OK;
     }
     struct rules *rules = job->rules != NULL ? job->rules : calloc(1, sizeof *rules);
-    if (rules == NULL || copy_rules(rules, &spec->rules) != STATUS_OK) {
+    if (rules == NULL || copy_rules(rules, spec) != STATUS_OK) {
         if (job->rules == NULL)
             free(rules);
         return STATUS_NO_MEMORY;

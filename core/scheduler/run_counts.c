@@ -3,7 +3,9 @@
 
 static void count(struct run_counts *counts, const struct run *run, uint32_t step)
 {
-    if (run_is_under_way(run) && !run_is_deferred(run)) {
+    const bool waits_for_host =
+        run->phase == PHASE_ASSIGNED && run->demand->head.is_on_hosts && run->reason != REASON_NONE;
+    if (run_is_under_way(run) && !run_is_deferred(run) && !waits_for_host) {
         counts->running += step;
         return;
     }

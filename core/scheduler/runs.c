@@ -87,7 +87,7 @@ enum { START_EXPECTED_MS = 1500, START_LOOK_MS = 250 };
 bool job_awaits_start(const struct scheduler *s, const struct job *job)
 {
     for (const struct run *run = job != NULL ? job->runs : NULL; run != NULL; run = run->job_next)
-        if (run->phase == PHASE_ASSIGNED && !run->pinned && !run_is_deferred(run) &&
+        if (run->phase == PHASE_ASSIGNED && !run->pinned && !run_is_deferred(run) && !run->demand->head.is_on_hosts &&
             s->wall_ms - run->assigned_ms > START_EXPECTED_MS)
             return true;
     return false;

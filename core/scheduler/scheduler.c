@@ -236,7 +236,7 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
         (void)job_follow_teams(s, run->job); /* the demand is current either way */
     run->pinned = row->pinned;
     run->keeps_turn = row->trigger == TRIGGER_BACKFILL || run_keeps_turn(row);
-    run->demand = demand_of_run(s, run->job, row->executor, run->pinned ? row->node : "");
+    run->demand = demand_of_run(s, run->job, row->executor, run->pinned ? row->node : "", row->extras.on_hosts != 0);
     if (run->demand == NULL ||
         map_put(&s->runs, run->execution.bytes, sizeof run->execution.bytes, run, NULL) != STATUS_OK) {
         demand_release(s, run->demand);
@@ -344,9 +344,11 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
         close_run(s, &change->execution);
         break;
     case CHANGE_HOST:
-    case CHANGE_HOST_SETUP:
     case CHANGE_CENSUS:
     case CHANGE_ROLLOUT:
+        fleet_change(s, change);
+        break;
+    case CHANGE_HOST_SETUP:
     case CHANGE_HOST_RUN:
     case CHANGE_DROPPED:
     case CHANGE_PLUGIN:
@@ -480,6 +482,7 @@ static void drop_rows(struct scheduler *s)
     events_clear(s);
     backfills_clear(s);
     resources_deinit(s);
+    fleet_deinit(s);
 }
 
 static void init_rows(struct scheduler *s)
@@ -505,6 +508,7 @@ static void init_rows(struct scheduler *s)
     map_init(&s->events);
     map_init(&s->backfills);
     resources_init(s);
+    fleet_init(s);
     s->events_ms = INT64_MAX;
     s->orphans = s->recalls = s->gated = s->paused = (struct run_list){.count = 0};
 }
@@ -607,7 +611,8 @@ enum status scheduler_load(struct scheduler *s, struct state_view *view, struct 
     }
     s->is_loading = false;
     s->executions = state_count_executions(view);
-    return load_times(s, view, err);
+    enum status status = fleet_load(s, view, err);
+    return status != STATUS_OK ? status : load_times(s, view, err);
 }
 
 /* --- creation --- */
@@ -683,6 +688,7 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_slots,
     if (s->must_extend)
         extensions_propose(s);
     runs_propose(s, now_ms);
+    fleet_propose(s, now_ms);
     events_propose(s, now_ms);
     notes_propose(s, now_ms);
     watched_propose(s, now_ms);
@@ -723,6 +729,8 @@ static int64_t next_of_rules(const struct scheduler *s)
     int64_t next = s->events_ms < s->pauses_ms ? s->events_ms : s->pauses_ms;
     if (watched_next_ms(s) < next)
         next = watched_next_ms(s);
+    if (fleet_next_ms(s) < next)
+        next = fleet_next_ms(s);
     if (warning != NULL && warning->key < next)
         next = warning->key;
     return silence != NULL && silence->key - s->now.stamp_ahead_ms < next ? silence->key - s->now.stamp_ahead_ms : next;

@@ -69,7 +69,8 @@ struct place {
 struct demand_head {
     uint32_t teams_version; /* by which the team was found */
     uint16_t placement;
-    uint16_t is_internal; /* 1: of a notifier or the backups */
+    uint8_t is_internal; /* 1: of a notifier or the backups */
+    uint8_t is_on_hosts; /* 1: it needs no node, so only its team can keep it waiting */
 };
 
 /* What runs need from a node: an executor, a placement, and what their team allows. Equal demands are stored once,
@@ -140,6 +141,8 @@ void job_table_deinit(struct job_table *table);
 struct rules {
     struct job_rules given; /* lists point into `texts` */
     char *texts;
+    struct bytes host_tags; /* that a host must have; in `texts` */
+    uint32_t fitting_host;  /* serial of the host that hosts_find_hold tries first */
     struct id id;
     struct job *job;
     char name[JOB_NAME_TEXT_SIZE];
@@ -278,6 +281,7 @@ struct holds {
     uint64_t nodes_version;
     uint32_t known, answering, long_lost;
     int64_t next_ms; /* when a further node is lost for long */
+    uint32_t work;   /* hosts that were compared with jobs in this turn */
     uint32_t cursor;
     bool is_scanning;
 };
@@ -368,6 +372,7 @@ struct scheduler {
     struct map watched; /* by serial */
     struct heap looks;
     struct holds holds;
+    struct fleet *fleet; /* hosts_internal.h */
     /* Retention. */
     bool sweeping, sweep_in_flight;
     struct id sweep_from;
@@ -551,6 +556,17 @@ bool hold_look(struct scheduler *s, struct watched *watched, struct holding *hol
 void holds_propose(struct scheduler *s, const struct holding *holding);
 void holds_follow_nodes(struct scheduler *s, int64_t now_ms);
 
+/* hosts.c, rollouts.c */
+void fleet_init(struct scheduler *s);
+void fleet_deinit(struct scheduler *s);
+must_use enum status fleet_load(struct scheduler *s, struct state_view *view, struct error *err);
+void fleet_change(struct scheduler *s, const struct state_change *change); /* HOST, CENSUS or ROLLOUT */
+void fleet_propose(struct scheduler *s, int64_t now_ms);
+int64_t fleet_next_ms(const struct scheduler *s);
+void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE]); /* or none */
+void losses_release(struct scheduler *s);
+void rollout_release(struct scheduler *s, const struct id *execution);
+
 /* timers.c: running_too_long, silent */
 void timers_of_job_changed(struct scheduler *s, const struct job *job);
 void delays_follow_clock(struct scheduler *s);
@@ -610,7 +626,8 @@ void run_count(struct scheduler *s, const struct run *run, int sign);
 void demands_init(struct scheduler *s);
 void demands_deinit(struct scheduler *s); /* also frees what refers to demands: call it only with all jobs and runs */
 /* A new reference; NULL: no memory. job NULL: deleted. */
-struct demand *demand_of_run(struct scheduler *s, const struct job *job, const char *executor, const char *node);
+struct demand *demand_of_run(struct scheduler *s, const struct job *job, const char *executor, const char *node,
+                             bool is_on_hosts);
 bool demand_is_for_all(const struct demand *demand);
 void demand_describe(const struct demand *demand, char *out,
                      size_t size); /* the executor "shell" and the tag gpu=yes */

@@ -409,6 +409,8 @@ static enum status new_state(struct store *store, bool may_found, struct state *
     buffer_init(&state->alerted, ROW_BYTES_MAX);
     buffer_init(&state->peeked_row, ROW_BYTES_MAX);
     buffer_init(&state->open_row, ROW_BYTES_MAX);
+    buffer_init(&state->host_row, ROW_BYTES_MAX);
+    buffer_init(&state->plan_row, ROW_BYTES_MAX);
     enum status status = open_state(state, may_found, err);
     if (status) {
         state_free(state);
@@ -442,6 +444,8 @@ void state_free(struct state *state)
     buffer_deinit(&state->alerted);
     buffer_deinit(&state->peeked_row);
     buffer_deinit(&state->open_row);
+    buffer_deinit(&state->host_row);
+    buffer_deinit(&state->plan_row);
     free(state->open_runs);
     free(state);
 }

@@ -69,13 +69,14 @@ struct state {
     struct state_meta work; /* with the changes of the current batch */
     struct buffer row;      /* a row that is being written */
     struct buffer key;
-    struct buffer json, scratch; /* the JSON of a run */
-    struct buffer spec_row;      /* the newest loaded job_spec borrows from it */
-    struct buffer event_row;     /* the newest loaded event_row or backfill_row borrows from it */
-    struct buffer context;       /* of a run that events start */
-    struct buffer alerted;       /* of such a run: run_extras.alerts */
-    struct buffer peeked_row;    /* the newest peeked job_spec borrows from it */
-    struct buffer open_row;      /* the newest loaded open_run borrows from it */
+    struct buffer json, scratch;      /* the JSON of a run */
+    struct buffer spec_row;           /* the newest loaded job_spec borrows from it */
+    struct buffer event_row;          /* the newest loaded event_row or backfill_row borrows from it */
+    struct buffer context;            /* of a run that events start */
+    struct buffer alerted;            /* of such a run: run_extras.alerts */
+    struct buffer peeked_row;         /* the newest peeked job_spec borrows from it */
+    struct buffer open_row;           /* the newest loaded open_run borrows from it */
+    struct buffer host_row, plan_row; /* likewise the newest loaded host, and the plan of the open rollout */
     struct job_open_run *open_runs;
     uint32_t open_run_capacity;
 };

@@ -34,7 +34,7 @@ static enum status dispatch(struct apply *a, enum command_type type)
 {
     if (type >= COMMAND_RESOURCE_PUT && type <= COMMAND_PING_EXTEND && !a->is_tagged)
         return apply_malformed(a); /* these exist in format 2 alone */
-    if ((type == COMMAND_OWE || type == COMMAND_HOLD) && !a->is_level_3)
+    if (type >= COMMAND_OWE && type <= COMMAND_ROLLOUT_CONTROL && !a->is_level_3)
         return apply_malformed(a);
     switch (type) {
     case COMMAND_NOOP:
@@ -95,8 +95,26 @@ static enum status dispatch(struct apply *a, enum command_type type)
         return apply_restore(a);
     case COMMAND_FEATURE_LEVEL:
         return apply_feature_level(a);
-    default:
-        break;
+    case COMMAND_HOST_JOIN:
+        return apply_host_join(a);
+    case COMMAND_HOST_PRESENCE:
+        return apply_host_presence(a);
+    case COMMAND_HOST_EDIT:
+        return apply_host_edit(a);
+    case COMMAND_HOST_TOKEN:
+        return apply_host_token(a);
+    case COMMAND_HOST_REVOKE:
+        return apply_host_revoke(a);
+    case COMMAND_HOST_KEY:
+        return apply_host_key(a);
+    case COMMAND_HOST_ADDRESS:
+        return apply_host_address(a);
+    case COMMAND_HOST_REPORT:
+        return apply_host_report(a);
+    case COMMAND_HOST_STEP:
+        return apply_host_step(a);
+    case COMMAND_ROLLOUT_CONTROL:
+        return apply_rollout_control(a);
     }
     return error_set(a->err, STATUS_NOT_IMPLEMENTED,
                      "the command has type %u, written by a newer version of Chronos; skipping it would let the "

@@ -139,6 +139,9 @@ must_use enum status run_decision(struct apply *a, struct decision_reader *decis
  * the one before the end. Changes `marks`; the caller saves it. */
 must_use enum status finish_run(struct apply *a, const struct open_run *run, bool was_open, struct job_marks *marks,
                                 const struct run_end *end);
+/* Gives an ended run another end; changes nothing else. NOT_FOUND: retention has deleted it. */
+must_use enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_end *end,
+                                       bool *ret_had_failed);
 /* The end of a run without a result of its own. */
 struct run_end plain_end(const struct apply *a, enum run_status status, enum reason reason);
 /* The node has lost the attempt, whose record is already added. The job's on_node_loss decides whether the run
@@ -335,8 +338,45 @@ must_use enum status forget_backfills(struct apply *a, uint64_t serial);
 /* For a restore, before it ends the runs: all backfills stay listed, and start no more runs. */
 must_use enum status stop_backfills(struct apply *a);
 
+/* --- hosts/: the rollout of a run on hosts --- */
+
+static inline bool rollout_has_begun(const struct open_run *run)
+{
+    return run->extras.on_hosts != 0 && (run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING);
+}
+/* For a new run, before its row is written. */
+must_use enum status rollout_create(struct apply *a, const struct job_spec *spec, struct open_run *run, bool force);
+/* In the place of an assignment; writes the run, and never ends it. */
+must_use enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new);
+/* No further host starts; with `cancels` the running ones are cancelled. Steps do the work and end the run. */
+must_use enum status rollout_halt(struct apply *a, const struct id *execution, enum reason reason, bool cancels);
+must_use enum status rollout_follow_end(struct apply *a, const struct id *execution, enum reason reason);
+/* Retention deletes the run. Sets *ret_has_failed if it had failed before a late result. */
+must_use enum status rollout_expire(struct apply *a, const struct id *execution, bool *ret_has_failed);
+must_use enum status hosts_restore(struct apply *a); /* before the runs end */
+must_use enum status forget_node_addresses(struct apply *a, struct bytes node);
+
+/* --- report.c --- */
+
+int64_t report_started_at(const struct apply *a, const struct run_report *report);
+/* Sets times, outcome, codes and error. `started_ms` of *record is that of an earlier report, or 0. */
+void describe_attempt(const struct apply *a, const struct run_report *report, struct attempt_record *record);
+/* The stamp of the next attempt. */
+int64_t retry_at(const struct apply *a, const struct job_retry *retry, uint32_t failures, const struct id *seed,
+                 const struct run_report *report);
+
 /* --- one function for each command --- */
 
+must_use enum status apply_host_join(struct apply *a);
+must_use enum status apply_host_presence(struct apply *a);
+must_use enum status apply_host_edit(struct apply *a);
+must_use enum status apply_host_token(struct apply *a);
+must_use enum status apply_host_revoke(struct apply *a);
+must_use enum status apply_host_key(struct apply *a);
+must_use enum status apply_host_address(struct apply *a);
+must_use enum status apply_host_report(struct apply *a);
+must_use enum status apply_host_step(struct apply *a);
+must_use enum status apply_rollout_control(struct apply *a);
 must_use enum status apply_resource_put(struct apply *a);
 must_use enum status apply_resource_delete(struct apply *a);
 must_use enum status apply_follow(struct apply *a);

@@ -483,6 +483,8 @@ static enum status end_or_leave(struct apply *a, const struct id *execution, str
     enum status status = need_open(a, execution, &run);
     if (status)
         return status;
+    if (rollout_has_begun(&run))
+        return rollout_halt(a, execution, REASON_JOB_DELETED, cancel_running);
     if ((run.phase != PHASE_ASSIGNED && run.phase != PHASE_RUNNING) || run.node[0] == '\0') { /* no node reports it */
         struct run_end end = plain_end(a, RUN_CANCELLED, REASON_JOB_DELETED);
         return finish_run(a, &run, true, marks, &end);

@@ -226,6 +226,8 @@ static enum status begin_waiting(struct apply *a, const struct job_spec *spec, s
 
 static enum status begin_started(struct apply *a, struct open_run *run, const struct placement_node *node)
 {
+    if (node && run->extras.on_hosts)
+        return rollout_begin(a, run, true);
     run->phase = PHASE_READY; /* its `reason` says why it has no node */
     if (node && node->session == 0)
         run->reason = REASON_NO_NODE; /* its node's session is over */
@@ -310,6 +312,14 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     describe_run(a, spec, marks, run);
     struct admission admission = {ADMIT_START, REASON_NONE};
     enum reason skipped_as = REASON_OVERLAP;
+    const bool is_on_hosts =
+        a->is_level_3 && spec->rules.hosts.size > 0 && !run->pinned && spec->rules.ping_grace_ms == 0;
+    const bool is_forced = force;
+    if (is_on_hosts && spec->rules.on_all_hosts) { /* the policy counts for each host */
+        if (marks->active >= JOB_CONCURRENT_MAX + JOB_WAITING_MAX)
+            return begin_skipped(a, marks, run, REASON_QUEUE_FULL, NULL);
+        force = true;
+    }
     if (!force && run->pinned && run->node[0] != '\0' && lane_matters(spec, marks))
         status = pinned_lane(a, spec->serial, run->node, &lane);
     if (!status && !force)
@@ -322,6 +332,8 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
         admission.verdict = ADMIT_WAIT;
     if (admission.verdict == ADMIT_SKIP)
         return begin_skipped(a, marks, run, admission.reason, NULL);
+    if (is_on_hosts && (status = rollout_create(a, spec, run, is_forced)) != STATUS_OK)
+        return status;
     marks->active++;
     marks->newest = run->execution;
     lane->active++;

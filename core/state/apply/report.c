@@ -10,7 +10,7 @@ static const int64_t retry_after_max_ms = INT64_C(24) * 3600 * 1000;
 enum { SIGNAL_EXIT_BASE = 128 }; /* a process that signal n ended gets 128 + n, as in a shell */
 
 /* The node's clock counts only while it does not contradict the leader's: nothing starts in the future. */
-static int64_t started_at(const struct apply *a, const struct run_report *report)
+int64_t report_started_at(const struct apply *a, const struct run_report *report)
 {
     return report->started_ms > 0 && report->started_ms < a->wall_ms ? report->started_ms : a->wall_ms;
 }
@@ -52,26 +52,37 @@ static int32_t status_code_of(const struct apply *a, const struct run_report *re
     return a->is_tagged && report->status_code < 0 ? 0 : -1;
 }
 
+void describe_attempt(const struct apply *a, const struct run_report *report, struct attempt_record *record)
+{
+    record->outcome = report->outcome;
+    record->exit_code = exit_code_of(report);
+    record->status_code = status_code_of(a, report);
+    if (record->started_ms == 0 && report->started_ms > 0)
+        record->started_ms = report_started_at(a, report);
+    record->completed_ms =
+        record->started_ms != 0 ? completed_at(a, record->started_ms, duration_of(report)) : a->wall_ms;
+    copy_error(report->error, record->error);
+}
+
 /* Adds the attempt to the run's history, and sets the run's first start if that was never reported. */
 static void record_attempt(struct apply *a, struct open_run *run, const struct run_report *report)
 {
-    struct attempt_record record = {
-        .attempt = run->attempt,
-        .outcome = report->outcome,
-        .exit_code = exit_code_of(report),
-        .status_code = status_code_of(a, report),
-    };
-    bool started = report->started_ms > 0 || run->phase == PHASE_RUNNING;
-    record.completed_ms = a->wall_ms;
-    if (started) {
-        record.started_ms = run->attempt_started_ms ? run->attempt_started_ms : started_at(a, report);
-        record.completed_ms = completed_at(a, record.started_ms, duration_of(report));
-        if (run->started_ms == 0)
-            run->started_ms = record.started_ms;
-    }
+    struct attempt_record record = {.attempt = run->attempt};
+    if (report->started_ms > 0 || run->phase == PHASE_RUNNING)
+        record.started_ms = run->attempt_started_ms ? run->attempt_started_ms : report_started_at(a, report);
+    describe_attempt(a, report, &record);
+    if (run->started_ms == 0)
+        run->started_ms = record.started_ms;
     memcpy(record.node, run->node, sizeof record.node);
-    copy_error(report->error, record.error);
     open_run_add_attempt(run, &record);
+}
+
+int64_t retry_at(const struct apply *a, const struct job_retry *retry, uint32_t failures, const struct id *seed,
+                 const struct run_report *report)
+{
+    int64_t delay = job_retry_delay_ms(retry, failures, seed);
+    int64_t asked = report->retry_after_ms < retry_after_max_ms ? report->retry_after_ms : retry_after_max_ms;
+    return a->now_ms + (asked > delay ? asked : delay);
 }
 
 /* With one attempt, the duration that the node measured. With several, from the first start to the last end. */
@@ -116,11 +127,9 @@ static enum status fail_attempt(struct apply *a, struct open_run *run, struct jo
     }
     if (!again)
         return end_run(a, run, marks, report, report->outcome, report->reason);
-    int64_t delay = job_retry_delay_ms(&spec.retry, run->failures, &run->execution);
-    int64_t asked = report->retry_after_ms < retry_after_max_ms ? report->retry_after_ms : retry_after_max_ms;
     run->phase = PHASE_BACKOFF;
     run->reason = REASON_RETRY;
-    run->next_attempt_ms = a->now_ms + (asked > delay ? asked : delay);
+    run->next_attempt_ms = retry_at(a, &spec.retry, run->failures, &run->execution, report);
     enum status status = free_locks(a, run);
     return status ? status : save_open(a, run);
 }
@@ -183,7 +192,7 @@ static enum status start_attempt(struct apply *a, struct open_run *run, const st
 {
     run->phase = PHASE_RUNNING;
     run->reason = REASON_NONE;
-    run->attempt_started_ms = started_at(a, report);
+    run->attempt_started_ms = report_started_at(a, report);
     if (run->started_ms == 0)
         run->started_ms = run->attempt_started_ms;
     return save_open(a, run);

@@ -150,6 +150,8 @@ enum status apply_restore(struct apply *a)
     enum status status = has_times ? enter_level_3(a, &restore) : STATUS_OK;
     if (!status && a->is_level_3)
         status = stop_backfills(a);
+    if (!status && a->is_level_3)
+        status = hosts_restore(a);
     if (!status)
         status = apply_each_key(a, STATE_OPEN, end_run);
     if (!status && !has_times && !restore.keep_marks)

@@ -124,7 +124,8 @@ enum status disable_job(struct apply *a, struct job_spec *spec, struct job_marks
 static bool is_skipped_for(const struct apply *a, const struct open_run *run, enum reason reason)
 {
     bool was_tried = a->is_level_3 ? run->history_count > 0 : run->attempt > 0; /* not an attempt that was given back */
-    if (was_tried || (run->phase == PHASE_ASSIGNED && !open_run_is_deferred(run)) || run->phase == PHASE_RUNNING)
+    if (!rollout_has_begun(run) &&
+        (was_tried || (run->phase == PHASE_ASSIGNED && !open_run_is_deferred(run)) || run->phase == PHASE_RUNNING))
         return false;
     bool is_due =
         run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_DEPENDENCY;
@@ -133,6 +134,8 @@ static bool is_skipped_for(const struct apply *a, const struct open_run *run, en
 
 static enum status skip_or_recall(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason)
 {
+    if (rollout_has_begun(run))
+        return rollout_halt(a, &run->execution, reason, false);
     if (open_run_is_deferred(run)) {
         run->reason = reason;
         return save_open(a, run);

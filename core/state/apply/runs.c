@@ -99,6 +99,29 @@ static enum status put_failed(struct apply *a, const struct open_run *run, enum 
     return apply_insert(a, STATE_FAILED, KEY_BYTES(run->execution), (struct bytes){row, sizeof row});
 }
 
+enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_end *end, bool *ret_had_failed)
+{
+    struct execution_row stored;
+    struct bytes row;
+    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(run->execution), &row);
+    if (!status && execution_row_decode(row, &stored, a->err))
+        return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(run->execution));
+    if (status)
+        return status;
+    run->previous = stored.previous;
+    end->completed_ms = later(end->completed_ms, run->started_ms);
+    end->names_round = true;
+    *ret_had_failed = run_status_is_failure(stored.status);
+    a->state->work.executions_count--;
+    a->state->work.executions_bytes -= ID_SIZE + row.size;
+    status = apply_delete(a, STATE_EXECUTIONS, KEY_BYTES(run->execution));
+    if (!status && *ret_had_failed)
+        status = apply_delete(a, STATE_FAILED, KEY_BYTES(run->execution));
+    if (!status)
+        status = put_execution(a, run, end);
+    return status ? status : put_failed(a, run, end->status);
+}
+
 static enum status publish_closed(struct apply *a, const struct open_run *run, bool was_open, const struct run_end *end)
 {
     struct state_change *change = state_changes_add(a->changes, CHANGE_CLOSED, run->serial);
@@ -124,6 +147,8 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
     enum status status = was_open ? leave_open(a, run, marks) : STATUS_OK;
     ended.completed_ms = later(given->completed_ms, run->started_ms);
     ended.names_round = a->is_level_3;
+    if (!status && run->extras.on_hosts)
+        status = rollout_follow_end(a, &run->execution, end->reason);
     if (!status)
         status = put_execution(a, run, end);
     if (!status)
@@ -257,7 +282,8 @@ enum status apply_node_gone(struct apply *a)
     if (!change)
         return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
     state_changes_row(a->changes, change, key);
-    return apply_delete(a, STATE_NODES, key);
+    status = apply_delete(a, STATE_NODES, key);
+    return status || !a->is_level_3 ? status : forget_node_addresses(a, key);
 }
 
 /* --- ASSIGN --- */
@@ -271,6 +297,8 @@ static enum status awaits_node(struct apply *a, const struct open_run *run, cons
 
 static bool may_be_on(const struct open_run *run, const struct placement_node *node)
 {
+    if (run->extras.on_hosts)
+        return true;
     return node->session != 0 && (!run->pinned || run->node[0] == '\0' || strcmp(run->node, node->name) == 0);
 }
 
@@ -286,9 +314,11 @@ static enum status assign(struct apply *a, struct open_run *run, struct job_mark
         run->created_ms = a->now_ms; /* its turn starts here: the overlap policy uses this time */
     run->attempt_started_ms = 0;
     run->next_attempt_ms = 0;
-    memcpy(run->node, node->name, sizeof run->node);
-    run->session = node->session;
-    enum status status = save_open(a, run);
+    if (!run->extras.on_hosts) {
+        memcpy(run->node, node->name, sizeof run->node);
+        run->session = node->session;
+    }
+    enum status status = run->extras.on_hosts ? rollout_begin(a, run, false) : save_open(a, run);
     if (status || !waited)
         return status;
     marks->waiting--;
@@ -349,11 +379,13 @@ enum status apply_assign(struct apply *a)
 
 static enum status cancel(struct apply *a, struct open_run *run, enum reason reason)
 {
-    if ((run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING) && run->node[0] != '\0') {
+    if ((run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING) &&
+        (run->node[0] != '\0' || run->extras.on_hosts)) {
         if (run->cancel != REASON_NONE)
             return STATUS_OK; /* the first reason stays */
         run->cancel = reason;
-        return save_open(a, run);
+        enum status status = save_open(a, run);
+        return status || !run->extras.on_hosts ? status : rollout_halt(a, &run->execution, reason, true);
     }
     struct job_marks marks;
     enum status status = need_marks(a, run->serial, &marks);
@@ -403,7 +435,7 @@ static bool is_under_way(const struct open_run *run)
 
 bool attempt_fits(const struct open_run *run, uint32_t attempt, uint64_t session)
 {
-    return is_under_way(run) && run->attempt == attempt && run->session == session;
+    return is_under_way(run) && run->attempt == attempt && run->session == session && !run->extras.on_hosts;
 }
 
 /* Whether a run with a lost attempt continues on another node. Not for a deleted job. */

@@ -40,7 +40,10 @@ static enum status delete_execution(struct apply *a, const struct id *id, const 
     enum status status = apply_delete(a, STATE_EXECUTIONS, KEY_BYTES(*id));
     if (!status && failed)
         status = apply_delete(a, STATE_FAILED, KEY_BYTES(*id));
-    if (!status && a->is_level_3 && execution->status != RUN_SUCCESS)
+    bool keeps_round = execution->status != RUN_SUCCESS;
+    if (!status && a->is_level_3)
+        status = rollout_expire(a, id, &keeps_round);
+    if (!status && a->is_level_3 && keeps_round)
         status = round_expire(a, id_is_zero(&execution->round) ? id : &execution->round);
     if (status || !marks)
         return status ? status : deleted_job_lose_run(a, serial);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "state/hosts/rollout.h"
 #include "state/rows/record_internal.h"
 
 static void member_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id)
@@ -48,6 +49,10 @@ static void write_attempt(struct json_writer *w, const struct attempt_record *at
 
 static bool attempt_is_open(const struct open_run *run)
 {
+    if (run->extras.on_hosts != 0 && run->phase != PHASE_RUNNING)
+        return run->extras.host.size > 0 && run->reason == REASON_NONE;
+    if (run->extras.on_hosts == ON_ALL_HOSTS)
+        return false;
     return run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING;
 }
 
@@ -70,6 +75,26 @@ static void write_attempts(struct json_writer *w, const struct open_run *run, bo
     json_array_end(w);
 }
 
+/* Timeouts and lost runs count as failed. */
+static void write_host_counts(struct json_writer *w, struct bytes packed)
+{
+    int64_t counts[HOST_STATUS_COUNT + 2] = {0}, total = 0;
+    for (size_t i = 0; i < COUNT(counts) && 4 * i + 4 <= packed.size; i++) {
+        counts[i] = load_le32((const uint8_t *)packed.data + 4 * i);
+        total += i < HOST_STATUS_COUNT ? counts[i] : 0;
+    }
+    counts[RUN_FAILED] += counts[RUN_TIMEOUT] + counts[RUN_LOST];
+    json_key(w, "hosts");
+    json_object_begin(w);
+    json_member_int(w, "total", total);
+    for (unsigned status = 0; status < HOST_STATUS_COUNT; status++)
+        if (status != RUN_TIMEOUT && status != RUN_LOST)
+            json_member_int(w, host_status_name(status), counts[status]);
+    json_member_bool(w, "paused", counts[HOST_STATUS_COUNT] != 0);
+    json_member_bool(w, "stopped", counts[HOST_STATUS_COUNT + 1] != 0);
+    json_object_end(w);
+}
+
 static void write_identity(struct json_writer *w, const struct open_run *run, enum run_status status,
                            enum reason reason)
 {
@@ -82,6 +107,10 @@ static void write_identity(struct json_writer *w, const struct open_run *run, en
     json_member_string(w, "status", run_status_name(status));
     member_text(w, "reason", reason_name(reason));
     member_text(w, "node_id", run->node);
+    if (run->extras.on_hosts == ON_ONE_HOST)
+        json_member_string(w, "host", texts_next(run->extras.host, NULL));
+    else if (run->extras.on_hosts == ON_ALL_HOSTS)
+        write_host_counts(w, run->extras.host_counts);
     json_member_time(w, "started_at", run->started_ms);
     if (run->extras.fencing_number != 0)
         json_member_int(w, "fencing_number", run->extras.fencing_number);
@@ -176,7 +205,7 @@ void open_run_json(const struct open_run *run, int64_t clock_behind_ms, struct b
     write_identity(&w, run, run->phase == PHASE_RUNNING ? RUN_RUNNING : RUN_PENDING, run->reason);
     json_member_null(&w, "completed_at");
     json_member_null(&w, "duration_ms");
-    if (run->phase == PHASE_BACKOFF)
+    if (run->phase == PHASE_BACKOFF || (run->extras.on_hosts != 0 && run->reason == REASON_RETRY))
         json_member_time(&w, "next_attempt_at",
                          run->next_attempt_ms - clock_behind_ms); /* the state has stamps; users see wall-clock time */
     write_attempts(&w, run, attempt_is_open(run));

@@ -1,0 +1,87 @@
+/* `concurrency` for the runs of one job on one host. */
+#include "state/apply/hosts/hosts_internal.h"
+
+struct lane_count {
+    const struct rollout *r;
+    struct fleet_key front;
+    uint32_t entries[LANE_UNKNOWN + 1]; /* of other runs; COMING and WAITING only of older ones */
+    bool has_newer_admitted, has_newer_waiting;
+    uint32_t reads;
+};
+
+static bool count_entry(void *arg, struct bytes key, struct bytes row)
+{
+    struct lane_count *c = arg;
+    if (key.size != c->front.size + ID_SIZE || memcmp(key.data, c->front.bytes, c->front.size) != 0 ||
+        row.size != NUMBER_ROW_SIZE)
+        return false;
+    const int order = memcmp((const uint8_t *)key.data + c->front.size, c->r->id.bytes, ID_SIZE);
+    const uint8_t entry = ((const uint8_t *)row.data)[1] & LANE_UNKNOWN;
+    c->reads++;
+    c->entries[entry] += order < 0 || (order > 0 && entry >= LANE_ADMITTED);
+    c->has_newer_admitted |= order > 0 && entry >= LANE_ADMITTED;
+    c->has_newer_waiting |= order > 0 && entry == LANE_WAITING;
+    return true;
+}
+
+static enum status count_lane(struct rollout *r, uint32_t host, struct lane_count *c)
+{
+    *c = (struct lane_count){.r = r, .front = fleet_key_of(FLEET_LANE, host, (uint64_t)r->row.serial, NULL)};
+    enum status status =
+        state_walk_table(&r->view, STATE_FLEET, FLEET_BYTES(c->front), false, count_entry, c, r->a->err);
+    r->budget -= c->reads / 4;
+    return status;
+}
+
+enum status lane_wake(struct rollout *r, uint32_t host)
+{
+    struct lane_count c;
+    enum status status = count_lane(r, host, &c);
+    const bool has_waiting = c.entries[LANE_WAITING] > 0 || c.has_newer_waiting;
+    return status || !has_waiting ? status : ask_for_visit(r->a, host, (uint64_t)r->row.serial);
+}
+
+/* Why a run that has others in its way does not wait for them. An unknown run is about to be reported, and one that is
+ * coming may never start, so neither overlaps. */
+static enum reason skipped_as(const struct rollout *r, const struct lane_count *c)
+{
+    if (c->entries[LANE_WAITING] >= JOB_WAITING_MAX)
+        return REASON_QUEUE_FULL;
+    if (r->row.keeps_turn || !r->row.is_all)
+        return REASON_NONE;
+    switch (r->plan.concurrency) {
+    case CONCURRENCY_ALLOW:
+        return REASON_MAX_CONCURRENT;
+    case CONCURRENCY_FORBID:
+        return c->entries[LANE_ADMITTED] > 0 ? REASON_OVERLAP : REASON_NONE;
+    case CONCURRENCY_QUEUE:
+        return c->entries[LANE_WAITING] > 0 ? REASON_OVERLAP : REASON_NONE;
+    default:
+        return REASON_NONE;
+    }
+}
+
+/* Without `all` the ordinary runs have obeyed the policy, but one that has ended may have left an unknown host run. */
+static bool is_in_the_way(const struct rollout *r, const struct lane_count *c)
+{
+    const uint32_t given = r->plan.max_concurrent, active = c->entries[LANE_ADMITTED] + c->entries[LANE_UNKNOWN];
+    if (r->row.is_forced)
+        return false;
+    if (r->plan.concurrency == CONCURRENCY_ALLOW)
+        return r->row.is_all && active >= (given > 0 && given < JOB_CONCURRENT_MAX ? given : JOB_CONCURRENT_MAX);
+    return r->row.is_all ? active + c->entries[LANE_WAITING] + c->entries[LANE_COMING] > 0
+                         : c->entries[LANE_UNKNOWN] > 0;
+}
+
+enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *ret)
+{
+    struct lane_count c;
+    enum status status = count_lane(r, host, &c);
+    const bool is_blocked = is_in_the_way(r, &c);
+    *ret = (struct lane_verdict){
+        .skipped_as = is_blocked ? skipped_as(r, &c) : REASON_NONE,
+        .waits = is_blocked,
+        .waits_for_newer = c.has_newer_admitted,
+        .is_replaced = c.has_newer_waiting && !r->row.keeps_turn && r->plan.concurrency == CONCURRENCY_REPLACE};
+    return status;
+}

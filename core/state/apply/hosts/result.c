@@ -1,0 +1,266 @@
+/* The ordinary run of a rollout: what it shows, how it ends, and how a late result corrects it. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "state/apply/hosts/hosts_internal.h"
+
+void host_names_add(struct host_names *names, const char *name)
+{
+    enum { NAMES_SHOWN = 10 };
+    const size_t size = strlen(names->text);
+    if (names->is_full)
+        return;
+    names->is_full = names->count++ == NAMES_SHOWN || size + strlen(name) + sizeof ", , ..." > sizeof names->text;
+    (void)snprintf(names->text + size, sizeof names->text - size, "%s%s", size > 0 ? ", " : "",
+                   names->is_full ? "..." : name);
+}
+
+static void show_counts(const struct rollout_row *row, struct open_run *run, struct shown_texts *texts)
+{
+    uint8_t *at = texts->counts;
+    for (unsigned status = 0; status < HOST_STATUS_COUNT; status++, at += 4)
+        store_le32(at, (uint32_t)row->counts[status]);
+    store_le32(at, row->is_paused && !row->has_ended);
+    store_le32(at + 4, row->stop == REASON_ROLLOUT_STOPPED);
+    run->extras.host_counts = (struct bytes){texts->counts, sizeof texts->counts};
+    run->phase = row->started_ms != 0 ? PHASE_RUNNING : PHASE_ASSIGNED;
+    run->reason = REASON_NONE;
+}
+
+enum status rollout_show(struct rollout *r, struct open_run *run, struct shown_texts *texts)
+{
+    struct host_run *one = &texts->one;
+    *one = (struct host_run){.reason = r->row.retry_ms != 0 ? REASON_HOST_ABSENT : REASON_NONE};
+    run->started_ms = r->row.started_ms;
+    if (r->row.is_all) {
+        show_counts(&r->row, run, texts);
+        return STATUS_OK;
+    }
+    enum status status = r->row.host != 0 ? need_host_run(r, (uint32_t)r->row.host, one) : STATUS_OK;
+    run->extras.host = texts_one(one->name);
+    run->phase = host_run_is_sent(one) && one->started_ms != 0 ? PHASE_RUNNING : PHASE_ASSIGNED;
+    run->reason = one->reason;
+    run->attempt = one->attempt;
+    run->attempt_started_ms = host_run_is_sent(one) ? one->started_ms : 0;
+    run->next_attempt_ms = one->reason == REASON_RETRY ? one->timer_ms : 0;
+    return status;
+}
+
+static void add_attempt(const struct rollout *r, struct open_run *run, const struct host_run *one)
+{
+    struct attempt_record record = {.attempt = one->attempt,
+                                    .started_ms = one->started_ms,
+                                    .completed_ms = one->completed_ms != 0 ? one->completed_ms : r->a->wall_ms,
+                                    .outcome = one->phase == HOST_UNKNOWN ? RUN_LOST : one->outcome,
+                                    .exit_code = one->exit_code,
+                                    .status_code = one->status_code};
+    memcpy(record.error, one->error, sizeof record.error);
+    open_run_add_attempt(run, &record);
+}
+
+enum status rollout_keep_attempt(struct rollout *r, const struct host_run *one)
+{
+    struct open_run run;
+    enum status status = r->row.is_all ? STATUS_NOT_FOUND : load_open(r->a, &r->id, &run);
+    if (status)
+        return or_absent(status);
+    add_attempt(r, &run, one);
+    return save_open(r->a, &run);
+}
+
+/* --- the end --- */
+
+struct ending {
+    struct run_end end;
+    struct shown_texts texts;
+    struct host_names failed;
+    char error[ERROR_TEXT_SIZE];
+};
+
+static bool name_failed(void *arg, const struct host_run *run)
+{
+    struct ending *e = arg;
+    if (host_status_is_failure(host_run_status(run)) && !run->is_packed)
+        host_names_add(&e->failed, run->name);
+    return !e->failed.is_full;
+}
+
+/* A round that a person has cut short is no success, so that no dependent job takes it for one. */
+static void end_without_failure(const struct rollout_row *row, struct run_end *end)
+{
+    const bool has_success = row->counts[RUN_SUCCESS] > 0;
+    const bool is_cut = row->stop != REASON_NONE && row->counts[RUN_SKIPPED] > 0;
+    if (row->counts[RUN_CANCELLED] > 0 || (row->cancel != REASON_NONE && !has_success)) {
+        end->status = RUN_CANCELLED;
+        end->reason = row->cancel != REASON_NONE ? (enum reason)row->cancel : REASON_REPLACED;
+    } else if (has_success) {
+        end->status = is_cut ? RUN_CANCELLED : RUN_SUCCESS;
+        end->reason = is_cut ? (enum reason)row->stop : REASON_NONE;
+    } else {
+        end->status = RUN_SKIPPED;
+        end->reason = (enum reason)(row->stop != REASON_NONE          ? row->stop
+                                    : row->skipped_for != REASON_NONE ? row->skipped_for
+                                                                      : REASON_NO_HOST);
+    }
+}
+
+static enum status end_of_round(struct rollout *r, const struct open_run *run, struct ending *e)
+{
+    const struct rollout_row *row = &r->row;
+    if (run->started_ms != 0)
+        e->end.duration_ms = r->a->wall_ms > run->started_ms ? r->a->wall_ms - run->started_ms : 0;
+    if (rollout_failed(row) == 0) {
+        end_without_failure(row, &e->end);
+        return STATUS_OK;
+    }
+    enum status status = state_walk_host_runs(&r->view, &r->id, 0, name_failed, e, r->a->err);
+    (void)snprintf(e->error, sizeof e->error, "%" PRId64 " of %" PRId64 " hosts failed: %s", rollout_failed(row),
+                   rollout_total(row), e->failed.text);
+    e->end.status = RUN_FAILED;
+    e->end.reason = row->stop == REASON_ROLLOUT_STOPPED ? REASON_ROLLOUT_STOPPED : REASON_NONE;
+    e->end.error = e->error;
+    return status;
+}
+
+static enum status take_output(struct rollout *r, uint32_t number, struct run_end *end)
+{
+    const struct fleet_key key = part_key(&r->id, PART_GROUP, number);
+    struct output_group group;
+    struct bytes row;
+    enum status status = apply_get(r->a, STATE_ROLLOUTS, FLEET_BYTES(key), &row);
+    if (!status)
+        status = apply_keep(r->a, &r->a->state->host_row, row);
+    if (!status)
+        status = output_group_decode(buffer_bytes(&r->a->state->host_row), &group, r->a->err);
+    if (status)
+        return or_absent(status);
+    end->output_head = group.head;
+    end->output_tail = group.tail;
+    end->output_bytes = (uint64_t)group.output_bytes;
+    end->output_truncated = group.is_truncated != 0;
+    return STATUS_OK;
+}
+
+static enum status end_of_one(struct rollout *r, struct open_run *run, struct ending *e)
+{
+    const struct host_run *one = &e->texts.one;
+    const bool is_new = run->history_count == 0 || run->history[run->history_count - 1].attempt < one->attempt;
+    if (is_new && (one->group != 0 || one->error[0] != '\0'))
+        add_attempt(r, run, one);
+    e->end.status = one->phase == HOST_UNKNOWN ? RUN_LOST : one->outcome;
+    e->end.reason = one->reason;
+    if (one->duration_ms >= 0 && one->started_ms != 0) {
+        e->end.completed_ms = one->completed_ms;
+        e->end.duration_ms =
+            one->started_ms <= run->started_ms ? one->duration_ms : one->completed_ms - run->started_ms;
+    }
+    return one->group != 0 ? take_output(r, one->group, &e->end) : STATUS_OK;
+}
+
+static enum status find_end(struct rollout *r, struct open_run *run, struct ending *e)
+{
+    e->end = plain_end(r->a, RUN_SKIPPED, REASON_NONE);
+    e->failed = (struct host_names){.count = 0};
+    enum status status = rollout_show(r, run, &e->texts);
+    return status ? status : e->texts.one.host != 0 ? end_of_one(r, run, e) : end_of_round(r, run, e);
+}
+
+static enum status end_run(struct rollout *r, struct open_run *run)
+{
+    struct apply *a = r->a;
+    struct job_marks marks;
+    struct ending e = {.error = ""};
+    enum status status = STATUS_OK;
+    if (r->row.counts[HOST_STATUS_UNKNOWN] + r->row.counts[RUN_LOST] > 0) {
+        open_run_encode(run, apply_new_row(a));
+        status = put_new_row(a, STATE_ROLLOUTS, part_key(&r->id, PART_RUN, 0));
+    }
+    r->row.has_ended = 1;
+    if (!status)
+        status = find_end(r, run, &e);
+    r->row.has_failed = e.end.status != RUN_SUCCESS;
+    if (!status)
+        status = rollout_retire(r);
+    if (!status)
+        status = rollout_flush(r);
+    if (!status)
+        status = need_marks(a, run->serial, &marks);
+    const uint64_t serial = run->serial;
+    if (!status)
+        status = finish_run(a, run, true, &marks, &e.end);
+    return status ? status : save_marks(a, serial, &marks);
+}
+
+/* --- late results --- */
+
+/* The job recovers, and no dependent job starts. */
+static enum status heal(struct apply *a, const struct open_run *run, const struct run_end *end)
+{
+    struct job_marks marks;
+    const uint64_t serial = run->serial;
+    enum status status = load_marks(a, serial, &marks);
+    if (status || marks.deleted)
+        return or_absent(status);
+    const struct job_result result = {.end = step_end_of(serial, RUN_SUCCESS, REASON_NONE),
+                                      .flags = run->extras.round_flags | (run_is_old(run) ? ROUND_IS_OLD : 0),
+                                      .scheduled_ms = run->scheduled_ms,
+                                      .completed_ms = end->completed_ms,
+                                      .attempts = run->attempt,
+                                      .execution = run->execution,
+                                      .error = "",
+                                      .nodes = ""};
+    status = count_job_result(a, serial, &marks, &result);
+    return status ? status : save_marks(a, serial, &marks);
+}
+
+static enum status correct_run(struct rollout *r)
+{
+    const struct fleet_key key = part_key(&r->id, PART_RUN, 0);
+    struct apply *a = r->a;
+    struct open_run run;
+    struct ending e;
+    struct bytes row;
+    bool has_failed = false;
+    enum status status = apply_get(a, STATE_ROLLOUTS, FLEET_BYTES(key), &row);
+    if (!status)
+        status = apply_keep(a, &a->state->open_row, row);
+    if (!status)
+        status = open_run_decode(&r->id, buffer_bytes(&a->state->open_row), &run, a->err);
+    if (!status)
+        status = find_end(r, &run, &e);
+    if (!status)
+        status = rewrite_execution(a, &run, &e.end, &has_failed);
+    return status || !has_failed || e.end.status != RUN_SUCCESS ? or_absent(status) : heal(a, &run, &e.end);
+}
+
+/* Unknown host runs count as failed at once, but they keep the locks of the run, and a movable one may yet move. */
+static bool is_over(const struct rollout_row *row, const struct open_run *run)
+{
+    const bool holds = row->counts[HOST_STATUS_UNKNOWN] > 0 && (run->extras.locks.size > 0 || row->is_movable);
+    return row->stage == ROLLOUT_SELECTED && row->counts[RUN_PENDING] + row->counts[RUN_RUNNING] == 0 && !holds;
+}
+
+static enum status update_run(struct rollout *r, struct open_run *run)
+{
+    struct shown_texts texts;
+    enum status status = rollout_flush(r);
+    if (!status)
+        status = rollout_show(r, run, &texts);
+    if (status)
+        return status;
+    open_run_encode(run, apply_new_row(r->a));
+    return texts_equal(buffer_bytes(&r->a->state->row), buffer_bytes(&r->a->state->open_row)) ? STATUS_OK
+                                                                                              : save_open(r->a, run);
+}
+
+enum status rollout_close(struct rollout *r)
+{
+    struct open_run run;
+    if (r->row.has_ended || r->row.stage == ROLLOUT_PENDING) {
+        const bool is_corrected = r->is_reported || memcmp(r->row.counts, r->stored.counts, sizeof r->row.counts) != 0;
+        enum status status = rollout_flush(r);
+        return status || !is_corrected ? status : correct_run(r);
+    }
+    enum status status = need_open(r->a, &r->id, &run);
+    return status ? status : is_over(&r->row, &run) ? end_run(r, &run) : update_run(r, &run);
+}

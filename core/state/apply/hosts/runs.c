@@ -1,0 +1,153 @@
+/* What the life of an ordinary run does to its rollout. */
+#include "state/apply/hosts/hosts_internal.h"
+
+/* The hosts and the placement are those of this moment, so that no later edit or host widens the run. */
+enum status rollout_create(struct apply *a, const struct job_spec *spec, struct open_run *run, bool force)
+{
+    static const struct rollout_row none;
+    const struct bytes failed_of = a->own.values[COMMAND_FIELD_FAILED_HOSTS - COMMAND_FIELD_OWN];
+    const bool is_all = spec->rules.on_all_hosts != 0;
+    struct host_census census;
+    enum status status = load_census(a, &census);
+    struct rollout_row row = {
+        .serial = (int64_t)spec->serial,
+        .is_all = is_all,
+        .is_movable = !is_all && job_named_host(&spec->rules) == NULL,
+        .last_host = census.newest,
+        .is_forced = force,
+        .keeps_turn = run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL || run_keeps_turn(run)};
+    if (failed_of.size == ID_SIZE)
+        memcpy(row.failed_of.bytes, failed_of.data, ID_SIZE);
+    run->extras.on_hosts = is_all ? ON_ALL_HOSTS : ON_ONE_HOST;
+    job_spec_encode(spec, apply_new_row(a));
+    if (!status)
+        status = put_new_row(a, STATE_ROLLOUTS, part_key(&run->execution, PART_PLAN, 0));
+    return status ? status : write_head(a, &run->execution, &none, &row);
+}
+
+/* A named host that can start the run gets it in this entry. All else needs a step, which may end the run. */
+static enum status start_at_once(struct rollout *r)
+{
+    const char *name = r->row.is_all ? NULL : job_named_host(&r->plan.rules);
+    struct host_row host;
+    enum status status = name != NULL ? state_find_host(&r->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
+    if (status || !host_matches(&host, &r->plan) || host_obstacle(&host) != REASON_NONE)
+        return or_absent(status);
+    status = rollout_select(r);
+    if (r->row.counts[RUN_PENDING] == 0)
+        r->row.sweep = 1; /* its host run was skipped, and a step ends the run */
+    return status;
+}
+
+enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new)
+{
+    const int64_t wait_max_ms = INT64_MAX / 2;
+    struct shown_texts texts;
+    struct rollout r;
+    enum status status = rollout_open(a, &run->execution, &r);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROLLOUTS, KEY_BYTES(run->execution)) : status;
+    const int64_t wait_ms = r.plan.rules.wait_for_absent_ms;
+    r.row.stage = ROLLOUT_SELECTING;
+    r.row.begun_ms = a->now_ms;
+    r.row.absent_until_ms = a->now_ms + (wait_ms < 0 ? 0 : wait_ms < wait_max_ms ? wait_ms : wait_max_ms);
+    if (r.row.is_all)
+        r.row.suspects_of = r.job.stopped;
+    run->attempt = 1;
+    run->next_attempt_ms = 0;
+    status = start_at_once(&r);
+    if (!status)
+        status = rollout_flush(&r);
+    if (!status)
+        status = rollout_show(&r, run, &texts);
+    if (!status)
+        status = is_new ? insert_open(a, run) : save_open(a, run);
+    run->extras.host = run->extras.host_counts = (struct bytes){NULL, 0}; /* they borrowed from `texts` */
+    return status;
+}
+
+static enum status halt(struct apply *a, const struct id *execution, const struct rollout_row *stored,
+                        struct rollout_row *row)
+{
+    if (memcmp(stored, row, sizeof *row) == 0)
+        return STATUS_OK;
+    row->sweep = 1;
+    row->due_ms = a->now_ms;
+    return write_head(a, execution, stored, row);
+}
+
+enum status rollout_halt(struct apply *a, const struct id *execution, enum reason reason, bool cancels)
+{
+    struct state_view view = apply_view(a);
+    struct rollout_row stored;
+    enum status status = state_get_rollout(&view, execution, &stored, a->err);
+    if (status)
+        return or_absent(status);
+    struct rollout_row row = stored;
+    int64_t *halted = cancels ? &row.cancel : &row.stop;
+    if (*halted == REASON_NONE || (!cancels && reason == REASON_JOB_DELETED && *halted != REASON_ROLLOUT_STOPPED))
+        *halted = reason;
+    return halt(a, execution, &stored, &row);
+}
+
+enum status rollout_follow_end(struct apply *a, const struct id *execution, enum reason reason)
+{
+    struct state_view view = apply_view(a);
+    struct rollout_row stored;
+    enum status status = state_get_rollout(&view, execution, &stored, a->err);
+    if (status || stored.has_ended)
+        return or_absent(status);
+    if (stored.stage == ROLLOUT_PENDING) {
+        status = drop_row(a, STATE_ROLLOUTS, part_key(execution, PART_PLAN, 0));
+        return status ? status : write_head(a, execution, &stored, NULL);
+    }
+    struct rollout_row row = stored;
+    row.has_ended = row.has_failed = 1;
+    row.cancel = reason != REASON_NONE ? reason : REASON_USER;
+    row.packing = row.is_all ? PACKING_HOSTS : PACKING_NONE;
+    return halt(a, execution, &stored, &row);
+}
+
+/* --- a restore --- */
+
+static enum status restore_host_run(struct apply *a, const struct found_row *lane)
+{
+    const struct id execution = found_id(lane);
+    struct host_run before;
+    struct open_run open;
+    struct shown_texts texts;
+    struct rollout r;
+    enum status status = rollout_open(a, &execution, &r);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROLLOUTS, KEY_BYTES(execution)) : status;
+    status = need_host_run(&r, (uint32_t)key_number(lane->key.bytes + 1, 4), &before);
+    if (status)
+        return status;
+    struct host_run run = before;
+    const int64_t stop = r.row.stop;
+    r.row.stop = REASON_ROLLOUT_STOPPED; /* the hosts are not to blame, so the next round has no suspects */
+    host_run_end(&r, &run, RUN_LOST, REASON_RESTORED);
+    status = write_host_run(&r, &before, &run);
+    r.row.stop = stop;
+    if (!status)
+        status = rollout_flush(&r);
+    if (status || rollout_open_count(&r.row) > 0 || r.row.has_ended)
+        return status;
+    status = need_open(a, &execution, &open);
+    if (!status)
+        status = rollout_show(&r, &open, &texts);
+    return status ? status : save_open(a, &open);
+}
+
+enum status hosts_restore(struct apply *a)
+{
+    const struct fleet_key from = fleet_key(FLEET_ADDRESSES, NULL, 0), to = fleet_key(FLEET_ADDRESSES + 1, NULL, 0);
+    struct found_row lane;
+    enum status status = apply_delete_range(a, STATE_FLEET, FLEET_BYTES(from), FLEET_BYTES(to));
+    while (!status) {
+        status = first_row(a, STATE_FLEET, fleet_key(FLEET_LANE, NULL, 0), &lane);
+        if (!status)
+            status = restore_host_run(a, &lane);
+    }
+    return or_absent(status);
+}
