@@ -42,7 +42,7 @@ static const struct {
     [STATE_HEALTH] = {"health", 0},
     [STATE_ROUNDS] = {"rounds", 0},
     [STATE_ALERTS] = {"alerts", 0},
-    [STATE_HOSTS] = {"hosts", CHRONOS_TABLE_SEQUENTIAL},
+    [STATE_HOSTS] = {"hosts", 0},
     [STATE_FLEET] = {"fleet", CHRONOS_TABLE_SMALL_ROWS},
     [STATE_ROLLOUTS] = {"rollouts", 0},
     [STATE_HOST_RUNS] = {"host_runs", CHRONOS_TABLE_SMALL_ROWS},
