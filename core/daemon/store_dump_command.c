@@ -114,7 +114,8 @@ static enum status put_audit(struct dump *dump, struct json_writer *w, struct by
 /* The row cannot hold a secret: it has only numbers, ids and names. */
 static bool is_plain(enum state_table table)
 {
-    return table != STATE_RESOURCES && table != STATE_EVENTS && table != STATE_BACKFILLS && table != STATE_IDEMPOTENCY;
+    return table != STATE_RESOURCES && table != STATE_EVENTS && table != STATE_BACKFILLS &&
+           table != STATE_IDEMPOTENCY && table != STATE_FLEET;
 }
 
 static enum status put_row(struct dump *dump, struct json_writer *w, enum state_table table, struct bytes key,

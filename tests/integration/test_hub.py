@@ -1,7 +1,9 @@
 # ctest: once
 """The node's side of the links to agents, against chronos-swarm: a host that lies gains nothing."""
+import json
 import re
 import socket
+import subprocess
 import tempfile
 import unittest
 from pathlib import Path
@@ -169,6 +171,8 @@ class Keys(TestCase):
                     self.assertIsNone(host(node, "local-1")["token"])
                     node.stop()
                     linked.event("refusal", code="elsewhere")
+                dump = subprocess.run([node.program, "store", "dump", node.data_dir], env=node.full_environment(), capture_output=True, text=True)
+                self.assertEqual({row["row"] for row in map(json.loads, dump.stdout.splitlines()) if row.get("table") == "fleet"}, {"********"})
                 keys.write_text("22" * 32)
                 node.start()
                 wait_for(lambda: "cannot open the cluster key" in node.log(), "the node to miss the sealing key")
