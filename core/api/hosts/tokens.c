@@ -25,6 +25,12 @@ static enum status token_missing(const char *name, struct error *err)
     return error_set(err, STATUS_NOT_FOUND, "there is no join token \"%s\"", name);
 }
 
+/* A unit test has no hub. */
+static enum status check_hub(const struct api *api, struct error *err)
+{
+    return api->config.hub != NULL ? STATUS_OK : error_set(err, STATUS_CONFLICT, "this node serves no agents");
+}
+
 static enum status find_token(struct state_view *view, const char *name, struct host_token *ret, struct error *err)
 {
     const enum status status = state_find_host_token(view, name, ret, err);
@@ -179,7 +185,9 @@ static enum status encode_token(struct host_change *change, struct host_token *t
     struct buffer after;
     struct json_writer w = json_writer_on(&after);
     token->expires_ms = read_end(change);
-    enum status status = hub_token_new(change->api->config.hub, change->secret, token->digest, err);
+    enum status status = check_hub(change->api, err);
+    if (status == STATUS_OK)
+        status = hub_token_new(change->api->config.hub, change->secret, token->digest, err);
     if (status != STATUS_OK)
         return status;
     host_token_add_encode(token, change->command);
@@ -335,7 +343,8 @@ static enum status build_rotation(struct host_change *change, struct state_view 
 {
     (void)view;
     host_change_audit(change, "host_key.rotate", &(struct audit_target){.type = "host_key"}, NULL, NULL);
-    return hub_key_command(change->api->config.hub, true, change->command, err);
+    const enum status status = check_hub(change->api, err);
+    return status == STATUS_OK ? hub_key_command(change->api->config.hub, true, change->command, err) : status;
 }
 
 static enum status answer_key(const struct host_change *change, struct state_view *view, struct buffer *out,

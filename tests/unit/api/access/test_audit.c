@@ -163,6 +163,16 @@ static const struct sample {
     {"/api/v1/cluster/snapshots", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/cluster/snapshot", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/cluster/nodes/:node", METHOD_DELETE, NULL, NULL, NULL},
+    /* test_hosts.py and test_hosts_rollout.py for these */
+    {"/api/v1/hosts/:host", METHOD_PATCH, NULL, NULL, NULL},
+    {"/api/v1/hosts/:host", METHOD_DELETE, NULL, NULL, NULL},
+    {"/api/v1/hosts/:host/replace", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/host-tokens", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/host-tokens/:host_token", METHOD_DELETE, NULL, NULL, NULL},
+    {"/api/v1/host-key/rotate", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/executions/:execution/pause", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/executions/:execution/resume", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/executions/:execution/hosts/:host/give-up", METHOD_POST, NULL, NULL, NULL},
     /* test_quarantine.py for this one */
     {"/api/v1/executors/:executor/release", METHOD_POST, NULL, NULL, NULL},
     /* and tests/integration/test_sign_in.py for these */
