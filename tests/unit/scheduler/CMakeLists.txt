@@ -18,3 +18,7 @@ endforeach()
 chronos_unit_test(scheduler_pauses SOURCES test_pauses.c ../state/fixture.c USES chronos_scheduler chronos_state_check)
 target_compile_definitions(test_scheduler_pauses PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
 add_dependencies(test_scheduler_pauses storage_lmdb storage_sqlite)
+
+chronos_unit_test(scheduler_hosts SOURCES test_hosts.c fleet.c ../state/fixture.c USES chronos_scheduler chronos_state_check)
+target_compile_definitions(test_scheduler_hosts PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
+add_dependencies(test_scheduler_hosts storage_lmdb storage_sqlite)

@@ -1,0 +1,528 @@
+/* Hosts and rollouts, through the scheduler and the state. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "fleet.h"
+#include "state/hosts/match.h"
+#include "state/rows/health.h"
+#include "state/rows/members.h"
+
+#define TEXTS(literal) ((struct bytes){literal, sizeof literal})
+
+static int setup(void **state)
+{
+    struct world *w = *state = world_new("lmdb", NULL, 1000);
+    world_add_hosts(w, 6);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    world_free(*state);
+    return 0;
+}
+
+static void end_on(struct world *w, uint32_t host, enum run_status outcome)
+{
+    assert_int_equal(world_report(w, sent_to(w, host), 1, REPORT_FINISHED, outcome, "out"), STATUS_OK);
+    world_pass(w, 0);
+}
+
+static void set_presence(struct world *w, uint32_t host, enum presence_kind kind)
+{
+    assert_int_equal(world_presence(w, host, kind), STATUS_OK);
+    world_pass(w, 0);
+}
+
+static void assert_member(struct world *w, const struct id *run, const char *key, const char *expected)
+{
+    cJSON *json = text_of(w->f, run);
+    assert_non_null(cJSON_GetStringValue(cJSON_GetObjectItem(json, key)));
+    assert_string_equal(cJSON_GetStringValue(cJSON_GetObjectItem(json, key)), expected);
+    cJSON_Delete(json);
+}
+
+static int64_t troubles_of(struct world *w, uint64_t job)
+{
+    struct state_view view;
+    struct health_row health;
+    OK(state_view_begin(w->f->state, &view, &failure));
+    OK(state_get_health(&view, job, &health, &failure));
+    state_view_end(&view);
+    return health.troubles;
+}
+
+static void patterns_and_scopes(void **state)
+{
+    (void)state;
+    assert_true(host_pattern_matches("w*b-?*", "web-b-12") && !host_pattern_matches("web-?", "web-12"));
+    assert_true(host_name_is_valid("a.b_c-1") && !host_name_is_valid("a*") && !host_name_is_valid("-a"));
+    assert_true(host_serves_scope(TEXTS("team=a\0team=b"), TEXTS("env=x\0team=b")));
+    assert_false(host_serves_scope(TEXTS("env=y\0team=b"), TEXTS("team=b")));
+    assert_false(host_serves_scope((struct bytes){NULL, 0}, TEXTS("team=b")));
+}
+
+static enum join_verdict join(struct world *w, struct host_join item)
+{
+    struct buffer command = command_buffer();
+    struct state_view view;
+    enum join_verdict verdict;
+    host_join_encode(&item, 1, &command);
+    const enum status status = world_apply(w, &command).status;
+    OK(state_view_begin(w->f->state, &view, &failure));
+    OK(state_judge_join(&view, &item, w->f->now_ms, &verdict, &failure));
+    state_view_end(&view);
+    assert_int_equal(status == STATUS_OK, verdict == JOIN_DONE);
+    return verdict;
+}
+
+static enum status add_token(struct world *w, struct host_token token)
+{
+    struct buffer command = command_buffer();
+    host_token_add_encode(&token, &command);
+    return world_apply(w, &command).status;
+}
+
+static void tokens_decide_who_joins(void **state)
+{
+    struct world *w = *state;
+    struct buffer revoke = command_buffer();
+    struct host_join other = join_of(1, "a");
+    other.public_key[31] = 1;
+    assert_int_equal(add_token(w, (struct host_token){.name = "a", .digest = "a", .names = TEXTS("web-?"), .uses = 2}),
+                     STATUS_OK);
+    assert_int_equal(add_token(w, (struct host_token){.name = "a", .digest = "x"}), STATUS_EXISTS);
+    assert_int_equal(add_token(w, (struct host_token){.name = "b", .digest = "b", .expires_ms = w->f->now_ms}),
+                     STATUS_OK);
+    assert_int_equal(join(w, join_of(7, "x")), JOIN_TOKEN_UNKNOWN);
+    assert_int_equal(join(w, join_of(7, "b")), JOIN_TOKEN_EXPIRED);
+    assert_int_equal(join(w, join_of(10, "a")), JOIN_NAME_REFUSED);
+    assert_int_equal(join(w, other), JOIN_NAME_TAKEN);
+    assert_int_equal(join(w, join_of(7, "a")), JOIN_DONE);
+    assert_int_equal(join(w, join_of(7, "a")), JOIN_DONE);
+    assert_int_equal(join(w, join_of(8, "a")), JOIN_DONE);
+    assert_int_equal(join(w, join_of(9, "a")), JOIN_TOKEN_USED_UP);
+    assert_int_equal(add_token(w, (struct host_token){.name = "c", .digest = "c", .replaces = 1}), STATUS_OK);
+    assert_int_equal(world_presence(w, 1, PRESENCE_UP), STATUS_STALE);
+    other.token[0] = 'c';
+    assert_int_equal(join(w, other), JOIN_DONE);
+    assert_int_equal(census_of(w).hosts, 8);
+    host_token_revoke_encode("a", true, &revoke);
+    assert_int_equal(world_apply(w, &revoke).status, STATUS_OK);
+    world_pass(w, 0);
+    assert_int_equal(census_of(w).hosts, 6);
+    assert_int_equal(add_token(w, (struct host_token){.name = "a", .digest = "e", .is_ephemeral = 1}), STATUS_OK);
+    assert_int_equal(join(w, join_of(9, "e")), JOIN_DONE);
+    world_pass(w, HOUR - MINUTE);
+    assert_int_equal(census_of(w).hosts, 7);
+    world_pass(w, 2 * MINUTE);
+    assert_int_equal(census_of(w).hosts, 6);
+}
+
+static void one_host_with_a_retry(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "web-2", false);
+    spec.retry.max_attempts = 2;
+    const struct id run = world_trigger(w, world_create(w, spec), NULL);
+    assert_int_equal(world_report(w, 0, 1, REPORT_STARTED, RUN_PENDING, ""), STATUS_OK);
+    assert_member(w, &run, "status", "running");
+    end_on(w, 2, RUN_FAILED);
+    assert_member(w, &run, "reason", "retry");
+    world_pass(w, SECOND);
+    end_on(w, 2, RUN_SUCCESS);
+    assert_ended(w->f, &run, RUN_SUCCESS, "");
+    assert_member(w, &run, "host", "web-2");
+    assert_member(w, &run, "output", "out");
+    cJSON *json = text_of(w->f, &run);
+    assert_int_equal(cJSON_GetArraySize(cJSON_GetObjectItem(json, "attempts")), 2);
+    cJSON_Delete(json);
+}
+
+static void no_host_is_no_success(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    spec.rules.hosts_for = TEXTS("team=a");
+    const uint64_t job = world_create(w, spec);
+    const struct id run = world_trigger(w, job, NULL);
+    assert_ended(w->f, &run, RUN_SKIPPED, "no_host");
+    assert_int_equal(troubles_of(w, job), TROUBLE_HELD);
+    assert_int_equal(
+        world_edit_host(w, (struct host_edit){.host = 3, .changes = HOST_SETS_SCOPES, .scopes = TEXTS("team=a")}),
+        STATUS_OK);
+    world_pass(w, 2 * SECOND);
+    assert_int_equal(troubles_of(w, job), 0);
+    set_presence(w, 3, PRESENCE_LOST);
+    world_pass(w, HOLD_AFTER_MS + 2 * SECOND);
+    assert_int_equal(troubles_of(w, job), TROUBLE_HELD);
+}
+
+static void a_stopped_round_and_the_next(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "web-*", true);
+    spec.rules.first = 1;
+    spec.rules.at_once_percent = 30;
+    spec.rules.stop_after = 1;
+    const uint64_t job = world_create(w, spec);
+    const struct id run = world_trigger(w, job, NULL);
+    assert_int_equal(w->sent_count, 1);
+    end_on(w, 1, RUN_SUCCESS);
+    assert_int_equal(w->sent_count, 2);
+    end_on(w, 3, RUN_FAILED);
+    end_on(w, 2, RUN_SUCCESS);
+    assert_ended(w->f, &run, RUN_FAILED, "rollout_stopped");
+    assert_member(w, &run, "error", "1 of 6 hosts failed: web-3");
+    assert_int_equal(host_run_of(w, &run, 6).reason, REASON_ROLLOUT_STOPPED);
+    const struct id next = world_trigger(w, job, NULL);
+    assert_int_equal(w->sent_count, 1);
+    end_on(w, 3, RUN_SUCCESS);
+    world_finish_all(w, RUN_SUCCESS);
+    assert_int_equal(rollout_of(w, &next).counts[RUN_SUCCESS], 6);
+    const struct id replay = world_trigger(w, job, &run);
+    end_on(w, 3, RUN_SUCCESS);
+    assert_ended(w->f, &replay, RUN_SUCCESS, "");
+}
+
+static void pause_and_cancel(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    spec.rules.at_once = 1;
+    const struct id run = world_trigger(w, world_create(w, spec), NULL);
+    assert_int_equal(world_control(w, &run, ROLLOUT_PAUSE, 0), STATUS_OK);
+    end_on(w, 1, RUN_SUCCESS);
+    assert_int_equal(w->sent_count, 0);
+    assert_int_equal(world_control(w, &run, ROLLOUT_RESUME, 0), STATUS_OK);
+    world_pass(w, 0);
+    world_cancel(w, &run);
+    world_pass(w, 0);
+    assert_true(w->sent[sent_to(w, 2)].is_cancelled);
+    end_on(w, 2, RUN_CANCELLED);
+    assert_ended(w->f, &run, RUN_CANCELLED, "user");
+    assert_int_equal(rollout_of(w, &run).counts[RUN_CANCELLED], 5);
+}
+
+static void absent_hosts_wait_until_the_next_due_time(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    spec.schedules[0] = "*/10 * * * *";
+    spec.rules.spread_ms = MINUTE;
+    (void)world_create(w, spec);
+    set_presence(w, 1, PRESENCE_LOST);
+    set_presence(w, 2, PRESENCE_LOST);
+    assert_int_equal(world_edit_host(w, (struct host_edit){.host = 3, .changes = HOST_SETS_DRAINING, .is_draining = 1}),
+                     STATUS_OK);
+    world_pass(w, 10 * MINUTE);
+    assert_int_equal(w->sent_count, 0);
+    world_pass(w, MINUTE);
+    assert_int_equal(w->sent_count, 3);
+    const struct id run = w->sent[0].execution;
+    world_add_hosts(w, 1);
+    set_presence(w, 1, PRESENCE_UP);
+    world_finish_all(w, RUN_SUCCESS);
+    world_pass(w, 9 * MINUTE);
+    assert_ended(w->f, &run, RUN_SUCCESS, "");
+    assert_int_equal(rollout_of(w, &run).counts[RUN_SUCCESS], 4);
+    assert_int_equal(host_run_of(w, &run, 2).reason, REASON_HOST_ABSENT);
+    assert_int_equal(host_run_of(w, &run, 3).reason, REASON_HOST_DRAINING);
+}
+
+static void a_late_result_corrects_the_history(void **state)
+{
+    struct world *w = *state;
+    const uint64_t job = world_create(w, host_job("a", "web-1", false));
+    const struct id run = world_trigger(w, job, NULL);
+    set_presence(w, 1, PRESENCE_LOST);
+    assert_ended(w->f, &run, RUN_LOST, "host_lost");
+    assert_int_equal(troubles_of(w, job), TROUBLE_FAILED);
+    const struct id next = world_trigger(w, job, NULL);
+    set_presence(w, 1, PRESENCE_UP);
+    assert_int_equal(host_run_of(w, &next, 1).phase, HOST_WAITING);
+    end_on(w, 1, RUN_SUCCESS);
+    assert_ended(w->f, &run, RUN_SUCCESS, "");
+    assert_member(w, &run, "output", "out");
+    assert_int_equal(troubles_of(w, job), 0);
+    assert_int_equal(host_run_of(w, &next, 1).phase, HOST_ASSIGNED);
+}
+
+static void an_unknown_run_keeps_its_place_and_locks(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    spec.rules.at_once = 1;
+    spec.rules.locks = TEXTS("l");
+    const struct id run = world_trigger(w, world_create(w, spec), NULL);
+    set_presence(w, 1, PRESENCE_LOST);
+    world_pass(w, HOUR);
+    assert_int_equal(w->sent_count, 1);
+    world_pass(w, HOST_START_WITHIN_MS + HOST_GRACE_MS);
+    for (uint32_t host = 2; host < 6; host++)
+        end_on(w, host, RUN_SUCCESS);
+    assert_int_equal(world_control(w, &run, ROLLOUT_GIVE_UP, 6), STATUS_CONFLICT);
+    set_presence(w, 6, PRESENCE_LOST);
+    assert_int_equal(count_rows(w->f, STATE_HOLDERS), 1);
+    assert_int_equal(world_control(w, &run, ROLLOUT_GIVE_UP, 6), STATUS_OK);
+    assert_int_equal(count_rows(w->f, STATE_HOLDERS), 0);
+    assert_member(w, &run, "error", "2 of 6 hosts failed: web-1, web-6");
+}
+
+static void a_movable_run_leaves_a_dead_node(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "web-*", false);
+    spec.concurrency = CONCURRENCY_ALLOW;
+    const uint64_t job = world_create(w, spec);
+    const struct id run = world_trigger(w, job, NULL);
+    (void)world_trigger(w, job, NULL);
+    end_on(w, 2, RUN_SUCCESS);
+    world_restart_node(w);
+    world_pass(w, HOST_LEASE_MAX_MS - 1);
+    assert_int_equal(census_of(w).lost, 0);
+    world_pass(w, MINUTE);
+    assert_int_equal(census_of(w).lost, 6);
+    set_presence(w, 5, PRESENCE_UP);
+    world_pass(w, SECOND);
+    assert_int_equal(world_report(w, sent_to(w, 1), 1, REPORT_FINISHED, RUN_FAILED, ""), STATUS_STALE);
+    end_on(w, 5, RUN_SUCCESS);
+    assert_ended(w->f, &run, RUN_SUCCESS, "");
+    assert_member(w, &run, "host", "web-5");
+}
+
+static void each_host_has_its_own_concurrency(void **state)
+{
+    static const enum reason third[] = {[CONCURRENCY_FORBID] = REASON_OVERLAP,
+                                        [CONCURRENCY_ALLOW] = REASON_MAX_CONCURRENT,
+                                        [CONCURRENCY_REPLACE] = REASON_WAITING,
+                                        [CONCURRENCY_QUEUE] = REASON_OVERLAP,
+                                        [CONCURRENCY_QUEUE_ALL] = REASON_WAITING};
+    struct world *w = *state;
+    for (int policy = 0; policy < CONCURRENCY_COUNT; policy++) {
+        struct job_spec spec = host_job(concurrency_name((enum concurrency)policy), "*", true);
+        spec.concurrency = (enum concurrency)policy;
+        const uint64_t job = world_create(w, spec);
+        (void)world_trigger(w, job, NULL);
+        end_on(w, 1, RUN_SUCCESS);
+        const struct id second = world_trigger(w, job, NULL), run = world_trigger(w, job, NULL);
+        assert_int_equal(host_run_of(w, &second, 1).phase, HOST_ASSIGNED);
+        assert_int_equal(host_run_of(w, &run, 2).reason, third[policy]);
+        assert_int_equal(w->sent[sent_to(w, 2)].is_cancelled, policy == CONCURRENCY_REPLACE);
+        assert_int_equal(host_run_of(w, &second, 2).reason == REASON_SUPERSEDED, policy == CONCURRENCY_REPLACE);
+        world_finish_all(w, RUN_SUCCESS);
+        assert_int_equal(count_rows(w->f, STATE_OPEN), 0);
+    }
+}
+
+static void deletion_and_restore_end_a_round(void **state)
+{
+    struct world *w = *state;
+    struct buffer delete = command_buffer(), restore = command_buffer();
+    struct job_spec spec = host_job("a", "*", true);
+    spec.rules.at_once = 2;
+    const struct id run = world_trigger(w, world_create(w, spec), NULL);
+    job_delete_encode(&(struct job_delete){.id = w->jobs[1].id}, &delete);
+    assert_int_equal(world_apply(w, &delete).status, STATUS_OK);
+    world_finish_all(w, RUN_SUCCESS);
+    assert_ended(w->f, &run, RUN_CANCELLED, "job_deleted");
+    const struct id open = world_trigger(w, world_create(w, spec), NULL);
+    restore_encode(&(struct restore){.snapshot_ms = w->f->now_ms, .restored_ms = w->f->now_ms}, &restore);
+    assert_int_equal(world_apply(w, &restore).status, STATUS_OK);
+    world_elect(w);
+    world_pass(w, MINUTE);
+    assert_ended(w->f, &open, RUN_LOST, "restored");
+    assert_true(census_of(w).open_runs == 0 && census_of(w).lost == 6);
+}
+
+static void hosts_that_are_lost_together_are_one_message(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job(NOTIFIER_PREFIX "ops", "", false);
+    spec.rules = (struct job_rules){.tells = 1 << EVENT_FAILED | 1 << EVENT_RECOVERED};
+    spec.concurrency = CONCURRENCY_ALLOW;
+    const uint64_t notifier = world_create(w, spec);
+    for (int kind = PRESENCE_LOST; kind >= PRESENCE_UP; kind--) {
+        for (uint32_t host = 1; host <= 2; host++)
+            set_presence(w, host, (enum presence_kind)kind);
+        world_pass(w, MINUTE);
+        const struct job_marks marks = marks_of(w->f, notifier);
+        cJSON *json = text_of(w->f, &marks.newest);
+        char *text = cJSON_PrintUnformatted(json);
+        assert_int_equal(marks.active, kind == PRESENCE_LOST ? 1 : 2);
+        assert_non_null(strstr(text, kind == PRESENCE_LOST ? "2 of 6 hosts were lost: web-1, web-2" : "hosts_back"));
+        free(text);
+        cJSON_Delete(json);
+    }
+}
+
+/* CHRONOS_TEST_HOSTS sets the number of hosts. */
+static void old_rounds_shrink_and_expire(void **state)
+{
+    const uint32_t hosts = getenv("CHRONOS_TEST_HOSTS") != NULL ? (uint32_t)atoi(getenv("CHRONOS_TEST_HOSTS")) : 1100;
+    struct world *w = world_new("lmdb", NULL, hosts);
+    (void)state;
+    world_add_hosts(w, hosts);
+    const uint64_t job = world_create(w, host_job("a", "*", true));
+    const struct id run = world_trigger(w, job, NULL);
+    end_on(w, 600, RUN_FAILED);
+    for (int i = 0; i < ROLLOUT_ROUNDS_KEPT; i++) {
+        world_finish_all(w, RUN_SUCCESS);
+        (void)world_trigger(w, job, NULL);
+    }
+    world_finish_all(w, RUN_SUCCESS);
+    assert_int_equal(count_rows(w->f, STATE_HOST_RUNS), ROLLOUT_ROUNDS_KEPT * hosts + 1);
+    assert_true(host_run_of(w, &run, hosts).is_packed && host_run_of(w, &run, 601).group == 2);
+    assert_string_equal(host_run_of(w, &run, 600).name, "web-600");
+    world_check(w);
+    world_pass(w, INT64_C(74) * HOUR);
+    assert_int_equal(count_rows(w->f, STATE_HOST_RUNS) + count_rows(w->f, STATE_ROLLOUTS), 0);
+    assert_int_equal(count_rows(w->f, STATE_FLEET), 2 * hosts + 1);
+    world_free(w);
+}
+
+/* --- random histories --- */
+
+static uint32_t below(struct world *w, uint32_t bound)
+{
+    return (uint32_t)random_below(&w->random, bound);
+}
+
+static void create_random_job(struct world *w, int number)
+{
+    char name[16];
+    (void)snprintf(name, sizeof name, "j%d", number);
+    struct job_spec spec = host_job(name, number == 0 ? "web-1" : "web-*", number > 1);
+    spec.concurrency = number == 1 ? CONCURRENCY_ALLOW : (enum concurrency)below(w, CONCURRENCY_COUNT);
+    spec.max_concurrent = number == 1 ? JOB_CONCURRENT_MAX : 2;
+    spec.retry.max_attempts = 1 + below(w, 3);
+    spec.timeout_ms = below(w, 3) * MINUTE;
+    spec.rules.wait_for_absent_ms = below(w, 3) * MINUTE;
+    if (number > 1) {
+        spec.rules.at_once = below(w, 4);
+        spec.rules.stop_after = below(w, 4);
+        spec.rules.first = below(w, 3);
+        spec.rules.spread_ms = below(w, 2) * 10 * SECOND;
+    }
+    (void)world_create(w, spec);
+}
+
+static void act_as_agent(struct world *w)
+{
+    static const enum run_status outcomes[] = {RUN_SUCCESS, RUN_SUCCESS, RUN_SUCCESS, RUN_SUCCESS,
+                                               RUN_SUCCESS, RUN_SUCCESS, RUN_FAILED,  RUN_LOST};
+    static const enum report_kind kinds[] = {REPORT_STARTED, REPORT_RELEASED, REPORT_FINISHED};
+    const uint32_t at = below(w, w->sent_count), kind = below(w, 8);
+    const enum run_status outcome = w->sent[at].is_cancelled ? RUN_CANCELLED : outcomes[below(w, 8)];
+    if (kind == 1 &&
+        host_run_of(w, &w->sent[at].execution,
+                    (uint32_t)(w->sent[at].job == 2 ? rollout_of(w, &w->sent[at].execution).host : w->sent[at].host))
+                .started_ms != 0)
+        return; /* an agent gives back only what it has not started */
+    (void)world_report(w, at, 1, kinds[kind < 2 ? kind : 2], outcome, below(w, 2) ? "a" : "b");
+}
+
+static void act(struct world *w)
+{
+    const uint32_t choice = below(w, 100), host = 1 + below(w, w->host_count);
+    const struct id *run = w->round_count > 0 ? &w->rounds[w->round_count - 1].execution : NULL;
+    if (choice < 45 && w->sent_count > 0)
+        act_as_agent(w);
+    else if (choice < 70)
+        (void)world_turn(w);
+    else if (choice < 76)
+        (void)world_trigger(w, 1 + below(w, 5), NULL);
+    else if (choice < 86)
+        (void)world_presence(w, host, choice < 78 ? PRESENCE_LOST : PRESENCE_UP);
+    else if (choice < 92)
+        world_pass(w, below(w, 40 * SECOND));
+    else if (choice < 94)
+        world_elect(w);
+    else if (choice < 96)
+        (void)world_edit_host(w, (struct host_edit){.host = host,
+                                                    .changes = below(w, 12) ? HOST_SETS_DRAINING : HOST_REMOVES,
+                                                    .is_draining = below(w, 4) == 0});
+    else if (choice < 99 && run != NULL)
+        (void)world_control(w, run, (enum rollout_action)(1 + below(w, 3)), host);
+    else if (run != NULL)
+        world_cancel(w, run);
+}
+
+/* Each host that is still there was in each round that got its hosts, and has a result or a reason. */
+static void check_round(struct world *w, const struct round *round)
+{
+    const struct rollout_row row = rollout_of(w, &round->execution);
+    struct state_view view;
+    struct host_row host;
+    OK(state_view_begin(w->f->state, &view, &failure));
+    for (uint32_t serial = 1; row.is_all && serial <= w->host_count; serial++) {
+        if (state_get_host(&view, serial, &host, &failure) == STATUS_NOT_FOUND)
+            continue;
+        struct host_run run;
+        OK(state_get_host_run(&view, &round->execution, serial, &run, &failure));
+        assert_int_equal(run.phase, HOST_ENDED);
+        assert_true(round->attempts[serial] > 0 ? run_status_terminal(run.outcome) : run.reason != REASON_NONE);
+    }
+    state_view_end(&view);
+}
+
+static void play(uint64_t seed, const char *twin)
+{
+    struct world *w = world_new("lmdb", twin, 8);
+    print_message("seed %llu\n", (unsigned long long)seed);
+    random_seed(&w->random, seed);
+    world_add_hosts(w, 8);
+    w->lost_percent = 5;
+    for (int i = 0; i < 5; i++)
+        create_random_job(w, i);
+    for (int i = 0; i < 1000; i++)
+        act(w);
+    world_check(w);
+    for (int hours = 0; hours < 48 && (count_rows(w->f, STATE_OPEN) > 0 || census_of(w).open_runs > 0); hours++) {
+        for (uint32_t i = 0; i < w->round_count; i++)
+            (void)world_control(w, &w->rounds[i].execution, ROLLOUT_RESUME, 0);
+        world_finish_all(w, RUN_SUCCESS);
+        world_pass(w, MINUTE);
+    }
+    assert_int_equal(count_rows(w->f, STATE_OPEN) + census_of(w).open_runs, 0);
+    for (uint32_t i = 0; i < w->round_count; i++)
+        check_round(w, &w->rounds[i]);
+    world_pass(w, 10 * MINUTE);
+    const uint32_t entries = w->entries;
+    world_pass(w, 10 * MINUTE);
+    assert_int_equal(w->entries, entries);
+    world_free(w);
+}
+
+/* CHRONOS_TEST_SEEDS sets their number. */
+static void random_histories(void **state)
+{
+    const int seeds = getenv("CHRONOS_TEST_SEEDS") != NULL ? atoi(getenv("CHRONOS_TEST_SEEDS")) : 6;
+    (void)state;
+    for (int seed = 1; seed <= seeds; seed++)
+        play((uint64_t)seed, seed == 1 ? "sqlite" : NULL);
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(patterns_and_scopes),
+        CASE(tokens_decide_who_joins),
+        CASE(one_host_with_a_retry),
+        CASE(no_host_is_no_success),
+        CASE(a_stopped_round_and_the_next),
+        CASE(pause_and_cancel),
+        CASE(absent_hosts_wait_until_the_next_due_time),
+        CASE(a_late_result_corrects_the_history),
+        CASE(an_unknown_run_keeps_its_place_and_locks),
+        CASE(a_movable_run_leaves_a_dead_node),
+        CASE(each_host_has_its_own_concurrency),
+        CASE(deletion_and_restore_end_a_round),
+        CASE(hosts_that_are_lost_together_are_one_message),
+        cmocka_unit_test(old_rounds_shrink_and_expire),
+        cmocka_unit_test(random_histories),
+    };
+    return cmocka_run_group_tests_name("hosts", tests, NULL, NULL);
+}
