@@ -158,7 +158,8 @@ class Proxy:
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
         self.requests, self.clients = [], []
         self.refusal = None  # a status line, such as "403 Forbidden"
-        self.is_silent = False  # drops the bytes of its tunnels
+        self.silent = []  # clients whose tunnels drop all bytes
+        self.drops_from_agent = False
         threading.Thread(target=self.accept, daemon=True).start()
 
     def accept(self):
@@ -191,7 +192,7 @@ class Proxy:
                 data = source.recv(65536)
                 if not data:
                     return
-                if not self.is_silent:
+                if client not in self.silent and not (source is client and self.drops_from_agent):
                     (node if source is client else client).sendall(data)
 
     def cut(self, refusal="503 Service Unavailable"):
@@ -203,8 +204,12 @@ class Proxy:
             except OSError:
                 pass
 
+    def silence(self):
+        """The open tunnels stay open, and pass nothing on. New ones work."""
+        self.silent = self.clients[:]
+
     def mend(self):
-        self.refusal, self.is_silent = None, False
+        self.refusal, self.drops_from_agent = None, False
 
     def close(self):
         self.cut()

@@ -281,6 +281,8 @@ static enum status prepare(struct supervisor *s, struct error *err)
     struct setup setup = {.component = NULL};
     if (setup_make(s->given.host, s->given.assignment, &setup, err) != STATUS_OK || open_events(s, err) != STATUS_OK)
         return err->code;
+    if (!plugin_schema_adapt(setup.component->schema, PLUGIN_SCOPE_NODE, setup.options))
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
     s->job.config = setup.config;
     const struct dispatcher_config config = {.component = setup.component,
                                              .options = setup.options,
