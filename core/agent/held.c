@@ -142,7 +142,7 @@ void held_list_open(const struct held_list *list, struct buffer *open)
 void held_relink(struct held_list *list)
 {
     for (struct held *held = list->first; held != NULL; held = held->next) {
-        held->is_start_sent = held->is_result_sent = held->is_asked_again = false;
+        held->is_start_sent = held->is_result_sent = false;
         held->sent_bytes = held->wanted_bytes = 0;
     }
 }
@@ -186,8 +186,6 @@ void held_acknowledge(struct keeper *keeper, const struct link_attempt *attempt)
         LOG_WARN("cannot close an attempt; the next start reports it again", LOG_ERROR_FIELD(&err));
     if (held->record.refusal[0] == '\0')
         supervisor_slot_clear(slot_of(&keeper->held, &held->record));
-    if (held->is_asked_again)
-        connection_restart(keeper);
     drop(&keeper->held, held);
 }
 
@@ -232,7 +230,7 @@ static bool send_result(struct keeper *keeper, struct held *held)
     if (!has_ended(&state))
         return false;
     uplink_send(&keeper->connection.uplink, LINK_REPORT,
-                &(struct link_report){state.report, state.needs_store && !held->lacks_output ? state.output_size : 0});
+                &(struct link_report){state.report, state.needs_store ? state.output_size : 0});
     held->is_result_sent = true;
     held->wanted_bytes = held->sent_bytes;
     return true;
@@ -254,17 +252,6 @@ static void follow(struct keeper *keeper, struct held *held)
     held->look_ms = boottime_ms() + held->look_every_ms;
 }
 
-/* Output that cannot be read is given up: the result is sent again, without it. */
-static void give_up_output(struct keeper *keeper, struct held *held)
-{
-    held->wanted_bytes = held->sent_bytes;
-    if (!held->is_result_sent)
-        return;
-    LOG_WARN("cannot read the output of a run; its result goes without it", LOG_STRING("job", held->record.job));
-    held->lacks_output = true;
-    connection_restart(keeper);
-}
-
 static void send_piece(struct keeper *keeper, struct held *held)
 {
     struct buffer piece;
@@ -280,7 +267,7 @@ static void send_piece(struct keeper *keeper, struct held *held)
         uplink_send(&keeper->connection.uplink, LINK_OUTPUT, &output);
         held->sent_bytes += piece.size;
     } else {
-        give_up_output(keeper, held);
+        held->wanted_bytes = held->sent_bytes; /* the node stops waiting, and stores what it has */
     }
     buffer_deinit(&piece);
 }

@@ -13,10 +13,8 @@ struct keeper;
 struct held {
     struct held *next;
     struct journal_record record;
-    int index;           /* in the journal; -1: it could not be written, and the attempt did not start */
-    int watch;           /* of the supervisor; -1: it has ended */
-    bool is_asked_again; /* a node has assigned it again while its release was on the way */
-    bool lacks_output;   /* it cannot be read */
+    int index; /* in the journal; -1: it could not be written, and the attempt did not start */
+    int watch; /* of the supervisor; -1: it has ended */
     /* On this link: */
     bool is_start_sent, is_result_sent;
     uint64_t sent_bytes, wanted_bytes; /* of the output stream */

@@ -141,24 +141,12 @@ static void refuse(struct keeper *keeper, struct held *held, struct error *err)
         LOG_ERROR("cannot write the journal", LOG_ERROR_FIELD(err));
 }
 
-/* A released attempt has never started, so the cluster may assign it again once it has stored the release. */
-static bool is_known(struct keeper *keeper, const struct link_attempt *attempt)
-{
-    struct held *held = held_find(&keeper->held, attempt);
-    struct journal_record record;
-    if (held != NULL) {
-        held->is_asked_again = held->record.outcome == RUN_SKIPPED;
-        return true;
-    }
-    int index = journal_find(&keeper->journal, &attempt->run, attempt->number);
-    return index >= 0 && !(journal_read(&keeper->journal, index, &record) && record.outcome == RUN_SKIPPED);
-}
-
 void held_assign(struct keeper *keeper, const struct link_assign *assign)
 {
     char run[ID_TEXT_SIZE];
     struct error err;
-    if (is_known(keeper, &assign->attempt))
+    if (held_find(&keeper->held, &assign->attempt) != NULL ||
+        journal_find(&keeper->journal, &assign->attempt.run, assign->attempt.number) >= 0)
         return;
     struct held *held = held_append(&keeper->held);
     if (held == NULL) {

@@ -242,14 +242,12 @@ void journal_close(struct journal *journal)
 
 int journal_find(const struct journal *journal, const struct id *execution, uint32_t attempt)
 {
-    int found = -1;
     for (int index = 0; index < JOURNAL_RECORDS; index++) {
         const struct journal_entry *entry = &journal->entries[index];
-        if (entry->sequence > (found < 0 ? 0 : journal->entries[found].sequence) && entry->attempt == attempt &&
-            id_compare(&entry->execution, execution) == 0)
-            found = index;
+        if (entry->sequence != 0 && entry->attempt == attempt && id_compare(&entry->execution, execution) == 0)
+            return index;
     }
-    return found;
+    return -1;
 }
 
 bool journal_read(const struct journal *journal, int index, struct journal_record *ret)

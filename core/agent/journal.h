@@ -51,7 +51,7 @@ struct journal {
 /* Makes the journal if it is missing. CORRUPT: a newer version wrote it. The caller holds the agent's lock. */
 must_use enum status journal_open(const char *path, struct journal *journal, struct error *err);
 void journal_close(struct journal *journal);
-/* The index of the attempt's newest record, open or closed; -1: none. */
+/* The index of the attempt's record, open or closed; -1: none. */
 int journal_find(const struct journal *journal, const struct id *execution, uint32_t attempt);
 must_use bool journal_read(const struct journal *journal, int index, struct journal_record *ret);
 /* Writes over the oldest closed record. TOO_MANY: all are open. After any error, do not start the attempt. */
