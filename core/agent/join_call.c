@@ -12,12 +12,19 @@ struct call {
     struct link_hello hello;
     struct uplink uplink;
     struct redial redial;
+    bool has_new_key;
     struct buffer failures; /* of the present pass, one on each line */
 };
 
-/* UNAUTHENTICATED: for good. BUSY: it may work later. */
-static enum status take_refusal(const struct link_refusal *refusal, struct error *err)
+/* UNAUTHENTICATED: for good. BUSY: it may work later. A key that the cluster knows under another name is that of the
+ * original, on a clone with the same machine id: the next try has a new one. */
+static enum status take_refusal(struct call *call, const struct link_refusal *refusal, struct error *err)
 {
+    if (refusal->code == LINK_REFUSED_MACHINE && !call->has_new_key) {
+        random_bytes_secure(call->identity->seed, sizeof call->identity->seed);
+        call->has_new_key = true;
+        return error_set(err, STATUS_BUSY, "%s", refusal->text);
+    }
     return error_set(err, link_refusal_is_final(refusal->code) ? STATUS_UNAUTHENTICATED : STATUS_BUSY, "%s",
                      refusal->text[0] != '\0' ? refusal->text : link_refusal_name(refusal->code));
 }
@@ -42,7 +49,7 @@ static enum status converse(struct call *call, struct error *err)
                 return error_set(err, STATUS_TIMEOUT, "no answer; the cluster may have no leader");
             uplink_read(&call->uplink);
         } else if (message.type == LINK_REFUSAL) {
-            return take_refusal(&message.refusal, err);
+            return take_refusal(call, &message.refusal, err);
         } else if (message.type == LINK_JOINED) {
             (void)identity_learn(call->identity, &message.welcome);
             return STATUS_OK;

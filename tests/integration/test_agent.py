@@ -252,7 +252,8 @@ class WithOneNode(AgentCase):
         identity.write_text(re.sub("machine_id=.*", "machine_id=" + "0" * 32, identity.read_text()))
         self.ends(agent.call("run"), 78, "this is a clone")
         self.ends(agent.call("join", token(self.node), "--name", "clone"), 0, "Joined as clone")
-        self.assertNotEqual(self.host("clone")["key"], self.host("original")["key"])
+        self.ends(agent.call("join", token(self.node), "--name", "exact-clone"), 0, "Joined as exact-clone")
+        self.assertEqual(len({self.host(name)["key"] for name in ("original", "clone", "exact-clone")}), 3)
 
     def test_a_removed_host_says_so_and_can_join_again(self):
         agent = self.agent("removed").start()
