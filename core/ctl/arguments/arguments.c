@@ -155,6 +155,9 @@ static enum status unknown_flag(const struct scan *scan, const char *word, struc
         size < sizeof name && word[1] == '-' ? lookup_nearest_flag(scan->set, scan->command, word, size, name) : NULL;
     const char *of = scan->command != NULL ? scan->command->name : "";
     const char *group = scan->command != NULL && scan->command->group != NULL ? scan->command->group : "";
+    if (near == NULL && scan->command != NULL && strstr(scan->command->operands, " -- ") != NULL)
+        return error_set(err, STATUS_INVALID, "unknown flag %.*s; write -- before the command: %s %s %s %s", (int)size,
+                         word, scan->set->program, group, of, scan->command->operands);
     if (near != NULL)
         return error_set(err, STATUS_INVALID, "unknown flag %.*s; did you mean %s?", (int)size, word, near);
     return error_set(err, STATUS_INVALID, "unknown flag %.*s; see %s %s%s%s%s--help", (int)size, word,

@@ -348,7 +348,7 @@ const struct command command_job_trigger = {
     .summary = "Trigger a run of a job now",
     .details =
         "--wait prints the result, then the output; of more than 64 KiB, its beginning and end. With -o, it prints only\n"
-        "the run or its id.\n"
+        "the run or its id. For a run on all hosts, it prints equal outputs together.\n"
         "\n"
         "Examples:\n"
         "  chronosctl job trigger nightly\n"

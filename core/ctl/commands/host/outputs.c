@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/limits.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/host/rollout.h"
@@ -17,6 +16,9 @@ enum {
     BRIEF_GROUPS = 10,      /* of successes, and as many of other results */
     BRIEF_NAMES_SIZE = 400, /* bytes of folded names */
     SPLIT_HOSTS_MAX = 1000, /* of a group with a shortened output, whose hosts are then read one by one */
+    SHORT_READ_SIZE = 4096, /* bytes of one output, if the extent is brief or the budget is used up */
+    LONG_READ_SIZE = 4 << 20,
+    READ_BUDGET = 64 << 20, /* bytes of all long reads */
     UNREACHABLE_MAX = 3,    /* reads that fail, after which no more are tried */
 };
 
@@ -42,7 +44,8 @@ struct reading {
     struct invocation *invocation;
     const char *id;
     cJSON *groups;
-    int64_t reads_left;
+    cJSON *shortened; /* groups of the server whose hosts are read one by one */
+    int64_t reads_left, bytes_left;
     unsigned failed_reads;
 };
 
@@ -60,27 +63,53 @@ static cJSON *make_output(const struct buffer *bytes)
     return output;
 }
 
-/* Without an output, the group says that it is shortened, and names the command that tells the error. */
-static void read_output(struct reading *reading, const char *host, cJSON *group)
+/* NULL: it was not read. *ret_is_whole: it is all that the node has. */
+static cJSON *read_output(struct reading *reading, const char *host, bool *ret_is_whole)
 {
     struct buffer path;
     struct response response = {.status = 0};
-    struct error ignored;
-    bool is_whole = false;
+    struct error ignored; /* the group names the command that tells it */
+    cJSON *output = NULL;
+    *ret_is_whole = false;
+    if (reading->reads_left-- <= 0 || reading->failed_reads >= UNREACHABLE_MAX)
+        return NULL;
     api_path(&path, "executions", reading->id, "/output");
     query_append(&path, "host", host);
-    buffer_appendf(&path, "&limit=%d", WAIT_OUTPUT_MAX);
-    if (reading->reads_left-- > 0 && reading->failed_reads < UNREACHABLE_MAX) {
-        const struct request request = {.method = "GET", .path = path.data};
-        const bool is_answered = client_call(reading->invocation->client, &request, &response, &ignored) == STATUS_OK;
-        reading->failed_reads += !is_answered || response.status >= 500;
-        if (is_answered && response.status == 200 &&
-            cJSON_AddItemToObject(group, "output", make_output(&response.body)))
-            is_whole = response.output_total <= (int64_t)response.body.size;
-    }
-    (void)cJSON_AddBoolToObject(group, "output_truncated", !is_whole);
+    buffer_appendf(&path, "&limit=%d", reading->bytes_left > 0 ? LONG_READ_SIZE : SHORT_READ_SIZE);
+    const struct request request = {.method = "GET", .path = path.data};
+    const bool is_answered = client_call(reading->invocation->client, &request, &response, &ignored) == STATUS_OK;
+    reading->failed_reads += !is_answered || response.status >= 500;
+    reading->bytes_left -= (int64_t)response.body.size;
+    if (is_answered && response.status == 200 && (output = make_output(&response.body)) != NULL)
+        *ret_is_whole = response.output_total <= (int64_t)response.body.size;
     response_deinit(&response);
     buffer_deinit(&path);
+    return output;
+}
+
+/* The beginning and the end of this host's output, as the state has them; NULL: it has none. */
+static const char *find_shortened(const struct reading *reading, const cJSON *row)
+{
+    const cJSON *group;
+    cJSON_ArrayForEach(group, reading->shortened)
+        if (member_int(group, "group", -1) == member_int(row, "output_group", -2))
+            return member_string(group, "output");
+    return NULL;
+}
+
+/* cJSON accepts NULL; without memory, less is shown. */
+static void add_output(struct reading *reading, const cJSON *row, cJSON *group)
+{
+    bool is_whole;
+    cJSON *output = read_output(reading, text_of(row, "host"), &is_whole);
+    const char *shortened = is_whole && output->valuestring[0] != '\0' ? NULL : find_shortened(reading, row);
+    if (shortened != NULL) {
+        cJSON_Delete(output);
+        output = cJSON_CreateString(shortened);
+    }
+    if (!cJSON_AddItemToObject(group, "output", output))
+        cJSON_Delete(output);
+    (void)cJSON_AddBoolToObject(group, "output_truncated", !is_whole || shortened != NULL);
 }
 
 static bool has_ended_attempt(const cJSON *row)
@@ -100,7 +129,7 @@ static bool add_single(struct reading *reading, const cJSON *row)
     for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
         (void)cJSON_AddItemToObject(group, copied[i], cJSON_Duplicate(member(row, copied[i]), true)); /* or NULL */
     if (has_ended_attempt(row))
-        read_output(reading, text_of(row, "host"), group);
+        add_output(reading, row, group);
     return true;
 }
 
@@ -228,12 +257,14 @@ static int merge_and_sort(cJSON *groups)
 }
 
 /* Outputs that differ only in their omitted middle would look equal. */
-static void drop_shortened(cJSON *groups)
+static void take_shortened(struct reading *reading)
 {
-    for (cJSON *group = groups->child, *next; group != NULL; group = next) {
+    cJSON *groups = reading->groups;
+    reading->shortened = cJSON_CreateArray();
+    for (cJSON *group = groups->child, *next; group != NULL && reading->shortened != NULL; group = next) {
         next = group->next;
         if (member_true(group, "output_truncated") && member_int(group, "count", 0) <= SPLIT_HOSTS_MAX)
-            cJSON_Delete(cJSON_DetachItemViaPointer(groups, group));
+            (void)cJSON_AddItemToArray(reading->shortened, cJSON_DetachItemViaPointer(groups, group));
     }
 }
 
@@ -241,7 +272,8 @@ int outputs_read(struct invocation *invocation, const cJSON *run, enum outputs_e
 {
     struct reading reading = {.invocation = invocation,
                               .id = text_of(run, "id"),
-                              .reads_left = extent == OUTPUTS_WHOLE ? INT64_MAX : BRIEF_READS};
+                              .reads_left = extent == OUTPUTS_WHOLE ? INT64_MAX : BRIEF_READS,
+                              .bytes_left = extent == OUTPUTS_WHOLE ? READ_BUDGET : 0};
     cJSON *answer = NULL;
     int code = host_call(invocation, "GET", "executions", reading.id, "/outputs?hosts=100000", NULL, &answer);
     reading.groups = cJSON_DetachItemFromObjectCaseSensitive(answer, "outputs");
@@ -251,7 +283,7 @@ int outputs_read(struct invocation *invocation, const cJSON *run, enum outputs_e
         code = EXIT_CODE_REFUSED;
     }
     if (code == EXIT_CODE_OK && extent == OUTPUTS_WHOLE)
-        drop_shortened(reading.groups);
+        take_shortened(&reading);
     if (code == EXIT_CODE_OK)
         code = add_other_hosts(&reading, rollout_counts(run));
     if (code == EXIT_CODE_OK)
@@ -260,6 +292,7 @@ int outputs_read(struct invocation *invocation, const cJSON *run, enum outputs_e
         *ret = reading.groups;
     else
         cJSON_Delete(reading.groups);
+    cJSON_Delete(reading.shortened);
     return code;
 }
 

@@ -41,7 +41,7 @@ void rollout_append_counts(const cJSON *counts, struct buffer *out)
         separator = ", ";
     }
     buffer_append_string(out, member_true(counts, "paused") ? "; paused" : "");
-    buffer_append_string(out, member_true(counts, "stopped") ? "; stopped by stop_after" : "");
+    buffer_append_string(out, member_true(counts, "stopped") ? "; the rollout stopped" : "");
 }
 
 /* --- the grid --- */

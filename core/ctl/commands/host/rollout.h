@@ -28,7 +28,7 @@ int rollout_wait(struct invocation *invocation, const char *id, const struct rol
 
 enum outputs_extent {
     OUTPUTS_BRIEF, /* a few requests and screens */
-    OUTPUTS_WHOLE, /* also reads each output that the server has not grouped, up to WAIT_OUTPUT_MAX bytes of it */
+    OUTPUTS_WHOLE, /* also reads each output that the server has shortened or not grouped, up to 4 MiB of it */
 };
 
 /* *ret is an array of {count, hosts, status, reason, exit_code, error, output, output_truncated}, in which each host of

@@ -279,7 +279,7 @@ static const struct flag host_run_flags[] = {
     {"cwd", 0, FLAG_TEXT, "DIRECTORY", "working directory of the command (default: the user's home)"},
     {"run-timeout", 0, FLAG_DURATION, "DURATION", "timeout on each host (default: scheduler.execution_timeout)"},
     {"at-once", 0, FLAG_TEXT, "N", "number or percentage of hosts that run at the same time (default: all)"},
-    {"first", 0, FLAG_NUMBER, "N", "so many hosts must succeed before the others start"},
+    {"first", 0, FLAG_TEXT, "N", "so many hosts must succeed before the others start"},
     {"stop-after", 0, FLAG_TEXT, "N", "number or percentage of failed hosts after which no further one starts"},
     {"wait-for-absent", 0, FLAG_DURATION, "DURATION", "how long to wait for hosts that are lost (default 0s)"},
     END_OF_FLAGS,

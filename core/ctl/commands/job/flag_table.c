@@ -70,7 +70,7 @@ static enum flag_kind kind_of(const struct job_field *field)
 {
     switch (field->value) {
     case JOB_VALUE_NUMBER:
-        return FLAG_NUMBER;
+        return job_field_is_in(field, "/rollout") ? FLAG_TEXT : FLAG_NUMBER; /* 0 takes back --first */
     case JOB_VALUE_DECIMAL:
         return FLAG_DECIMAL;
     case JOB_VALUE_DURATION:

@@ -95,6 +95,13 @@ static enum status put_hosts(const struct arguments *arguments, bool had_hosts, 
 enum status job_flags_placement(const struct arguments *arguments, bool had_hosts, cJSON *job, struct error *err)
 {
     const char *hosts = arguments_text(arguments, "hosts");
+    const char *word = arguments_text(arguments, "placement");
+    for (const char *const *flag = (const char *const[]){"at-once", "first", "stop-after", "spread", NULL}; *flag;
+         flag++)
+        if (!had_hosts && hosts != NULL && arguments_has(arguments, *flag) &&
+            (word == NULL || strcmp(word, "all") != 0))
+            return error_set(err, STATUS_INVALID, "--%s needs --placement all; without it, one host runs the job",
+                             *flag);
     if (!job_flags_have_placement(arguments))
         return STATUS_OK;
     if (hosts != NULL && hosts[0] == '\0') /* in job create, probably a variable that is not set */

@@ -179,6 +179,7 @@ static void test_refused(void **state)
     assert_refused("host|token", "host token needs a command: create, list, revoke");
     assert_refused("host|key|renew", "unknown command \"renew\"; host key has: get, rotate");
     assert_refused("host|token|create", "host token create needs NAME");
+    assert_refused("host|run|web-1|ls|-l", "unknown flag -l; write -- before the command");
     assert_refused("host|add|web-1", "did you mean \"host token create\"?");
     assert_refused("job|ls", "did you mean \"job list\"?");
     assert_refused("token|delete|ci", "did you mean \"token revoke\"?");

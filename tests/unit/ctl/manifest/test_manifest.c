@@ -337,6 +337,7 @@ static void test_flags_refused(void **state)
     assert_flags_refused("--placement|leader|--placement-tag|a=b", "--placement leader and --placement-tag");
     assert_flags_refused("--hosts||--placement|all", "--hosts is empty");
     assert_flags_refused("--hosts|a|--placement|leader", "not for hosts");
+    assert_flags_refused("--hosts|a|--at-once|2", "--at-once needs --placement all");
     assert_flags_refused("--for|team=a", "need hosts");
     assert_flags_refused("--command|a|--executor|b", "exclude each other");
     assert_flags_refused("--command|a|--method|GET", "--method goes with --webhook");

@@ -1,0 +1,188 @@
+"""chronosctl with one node and three real agents, and the commands of docs/guides/hosts.md."""
+# ctest: once
+import getpass
+import json
+import re
+import shlex
+import signal
+import subprocess
+import unittest
+
+from agents import Agent
+from ctl import CTL, NOT_FOUND, REFUSED, RUN_FAILED, USAGE, CtlCase
+from harness import DEADLINE_S, ROOT, Receiver, wait_for
+
+GUIDE = (ROOT / "docs/guides/hosts.md").read_text().replace("\\\n", "")
+NAMES = ["web-06", "web-07", "web-08"]
+ON_07 = '[ "$CHRONOS_NODE_ID" = web-07 ]'
+
+
+def from_guide(words, **replacements):
+    """The arguments of the only command of the guide that has these words."""
+    commands = set(re.findall(r"^chronosctl (.*)", GUIDE, re.M) + re.findall(r"`chronosctl ([^`]+)`", GUIDE))
+    found, = [command for command in commands if words in command]
+    return [replacements.get(word, word) for word in shlex.split(found, comments=True)]
+
+
+class HostsTest(CtlCase):
+    environment = {"CHRONOS_AGENTS_ADDRESS": "127.0.0.1:0"}
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        wait_for(lambda: cls.node.get("/api/v1/host-key").json["addresses"], "the address for agents")
+        line = cls().out(*from_guide("host token create web --names"))
+        cls.token = re.fullmatch(r"sudo chronos agent join (\S+)\n", line)[1]
+        cls.agents = [Agent(name) for name in NAMES]
+        for agent in cls.agents:
+            cls.addClassCleanup(agent.close)
+            agent.join(cls.token)
+            agent.start()
+        wait_for(lambda: cls.node.get("/api/v1/hosts").json["counts"]["up"] == 3, "the hosts to be up")
+
+    def create(self, name, command, *flags):
+        self.out("job", "create", "--name", name, "--schedule", "@manually", "--command", command, "--hosts", "web-*",
+                 "--placement", "all", *flags)
+
+    def trigger(self, job):
+        return self.out("job", "trigger", job, "-o", "name").strip()
+
+    def joined(self, name, token):
+        """A host whose agent never runs."""
+        agent = Agent(name)
+        self.addCleanup(agent.close)
+        self.addCleanup(self.node.delete, f"/api/v1/hosts/{name}")
+        agent.join(token)
+        wait_for(lambda: self.node.get(f"/api/v1/hosts/{name}").status == 200, "the host")
+
+    def test_the_first_job_of_the_guide(self):
+        self.out(*from_guide("job create --name rotate"))
+        job = self.job("rotate")
+        self.assertEqual(job["placement"], {"hosts": ["web-*"], "all": True})
+        self.assertEqual((job["rollout"]["at_once"], job["rollout"]["stop_after"]), ("10%", 2))
+        self.assertIn("2", self.out(*from_guide("job explain rotate")))
+        file = self.file("jobs.yaml", self.out("job", "export"))
+        self.out("job", "diff", "-f", file)
+        self.assertIn("does not allow its user or executor on web-[06-08]",
+                      self.out("job", "check", "-f", self.file("ann.yaml", self.out("job", "export").replace("root", "ann")), code=REFUSED))
+        self.out("job", "update", "rotate", "--user", getpass.getuser(), "--command", "echo rotated", "--at-once", "2")
+        self.assertIn("web-[06-08] (3 hosts): success\n  rotated\n", self.out("job", "trigger", "rotate", "--wait"))
+
+    def test_placement_flags_keep_a_job_on_its_hosts(self):
+        self.out("job", "create", "--name", "one", "--schedule", "@manually", "--command", "echo here", "--hosts", "web-07")
+        self.assertRegex(self.out("job", "trigger", "one", "--wait"), "ended: success, on host web-07\nhere\n")
+        self.out("job", "update", "one", "--placement", "all", "--host-tag", "role=web", "--at-once", "1")
+        self.assertEqual(self.job("one")["placement"], {"hosts": ["web-07"], "tags": {"role": "web"}, "all": True})
+        self.out("job", "update", "one", "--placement", "any")
+        self.assertEqual(self.job("one")["placement"], {"hosts": ["web-07"], "tags": {"role": "web"}})
+        self.out("job", "update", "one", "--hosts", "")
+        self.assertEqual(self.job("one")["placement"], "any")
+        self.assertIn("--at-once", self.err("job", "update", "one", "--hosts", "web-*", "--placement", "all", "--at-once", "many", code=REFUSED))
+
+    def test_host_run(self):
+        self.assertEqual(self.out("host", "run", "web-*", "--", "printf", "%s\\n", "a  'b'"), "web-[06-08] (3 hosts): success\n  a  'b'\n")
+        self.assertIn(" /\n", self.out(*from_guide("df -h /")))
+        self.assertIn("load average", self.out(*from_guide("-- uptime")))
+        out, err = self.ctl("host", "run", "web-[06-08]", "--", f"if {ON_07}; then printf 'no\\033[2J\\n'; exit 3; fi", code=RUN_FAILED)
+        self.assertRegex(out, r"^web-\[06,08\] \(2 hosts\): success\nweb-07: failed, .* code 3\n  no\\x1b\[2J\n$")
+        self.assertIn("3 hosts: 2 success, 1 failed", err)
+        self.assertEqual(self.out("host", "run", "*", "-o", "name", "--", ON_07, code=RUN_FAILED), "web-07\n")
+        run = json.loads(self.out("host", "run", "*", "-o", "json", "--", "seq 5000"))
+        self.assertEqual([(group["count"], group["output"].split()) for group in run["outputs"]], [(3, [str(n + 1) for n in range(5000)])])
+        self.assertIn('no host matches "wbe-07"', self.ctl("host", "run", "web-06,wbe-07", "--", "true", code=NOT_FOUND)[1])
+        self.assertIn('no host matches "db-*"', self.err("host", "run", "db-*", "--", "true", code=NOT_FOUND))
+        self.assertIn("write --", self.err("host", "run", "web-06", "web-07", "true", code=USAGE))
+        self.assertEqual(self.out("job", "list", "-o", "name"), "")
+
+    def test_host_run_sends_no_notification(self):
+        with Receiver() as chat:
+            self.assertEqual(self.node.put("/api/v1/notifiers/all", {"webhook": {"url": chat.url}, "group_wait": "0s"}).status, 201)
+            self.addCleanup(self.node.delete, "/api/v1/notifiers/all")
+            self.out("host", "run", "*", "--", "false", code=RUN_FAILED)
+            self.create("later", "false")
+            self.trigger("later")
+            wait_for(lambda: any(b"later" in request[3] for request in chat.received), "the message about the ordinary job")
+            self.assertEqual([request for request in chat.received if b"host-run" in request[3]], [])
+
+    def test_an_interrupted_host_run_leaves_nothing(self):
+        process = subprocess.Popen([str(CTL), "-s", self.server, "host", "run", "web-07", "--", "sleep 600"], text=True,
+                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.addCleanup(process.kill)
+        wait_for(lambda: self.out("host", "runs", "web-07", "--status", "running", "-o", "name"), "the command to run")
+        process.terminate()
+        self.assertIn("being cancelled", process.communicate(timeout=DEADLINE_S)[1])
+        self.assertEqual(process.returncode, -signal.SIGTERM)
+        self.assertEqual(self.out("job", "list", "-o", "name"), "")
+        wait_for(lambda: self.node.get("/api/v1/hosts/web-07").json["running"] == 0, "the command to end")
+
+    def test_a_rollout_that_fails_on_one_host(self):
+        fixed = self.node.work / "fixed"
+        self.create("clean", f"if {ON_07} && ! [ -e {fixed} ]; then echo full; exit 1; fi; echo ok")
+        self.assertIn("1 of 3 hosts failed", self.out("job", "trigger", "clean", "--wait", code=RUN_FAILED))
+        run = self.out("run", "list", "--job", "clean", "-o", "name").strip()
+        shown = self.out(*from_guide("run get", RUN=run))
+        self.assertIn("\nweb-06  .F.\n(. success  F failed)\n\nweb-[06,08] (2 hosts): success\n  ok\nweb-07: failed", shown)
+        self.assertRegex(self.out(*from_guide("run hosts", RUN=run)), r"^HOST .*\nweb-07 +failed .*\n$")
+        self.assertEqual(self.out(*from_guide("run output", RUN=run)), "full\n")
+        self.assertIn("(2 hosts): success\n  ok\n", self.out("run", "output", run))
+        self.assertIn("db-1", self.err("run", "output", run, "--host", "db-1", code=NOT_FOUND))
+        self.assertRegex(self.out(*from_guide("host runs")), rf"\n{run} +clean .* failed ")
+        fixed.touch()
+        self.assertIn("1 host: 1 success\nweb-07: success\n  ok\n", self.out(*from_guide("run replay", RUN=run), "--wait"))
+
+    def test_pause_resume_and_cancel(self):
+        gate = self.node.work / "gate"
+        self.create("steps", f"echo started; until [ -e {gate} ]; do sleep 0.05; done; rm {gate}; echo done", "--at-once", "1")
+        run = self.trigger("steps")
+        first = wait_for(lambda: self.out("run", "hosts", run, "--status", "running", "-o", "name").strip(), "the first host")
+        self.assertIn("; paused", self.out(*from_guide("run pause", RUN=run)))
+        with subprocess.Popen([str(CTL), "-s", self.server, "run", "output", run, "--host", first, "-f"], stdout=subprocess.PIPE) as follower:
+            self.addCleanup(follower.kill)
+            self.assertEqual(follower.stdout.readline(), b"started\n")
+            gate.touch()
+            self.assertEqual((follower.stdout.read(), follower.wait(DEADLINE_S)), (b"done\n", 0))
+        self.assertIn("3 hosts: 1 success, 2 pending; paused", self.out("run", "list", "--job", "steps"))
+        self.assertIn(f"chronosctl run resume {run}", self.out("run", "get", run))
+        self.out(*from_guide("run resume", RUN=run))
+        wait_for(lambda: self.out("run", "hosts", run, "--status", "running", "-o", "name"), "the second host")
+        self.out(*from_guide("run cancel", RUN=run))
+        self.assertEqual(self.node.ended(run)["status"], "cancelled")
+
+    def test_an_absent_host(self):
+        self.joined("web-25", self.token)
+        self.assertRegex(self.out("status"), r"Hosts: +3 up, 1 lost\n")
+        out, _ = self.ctl("host", "run", "web-*", "--", "true", code=RUN_FAILED)
+        self.assertRegex(out, r"^web-\[06-08\] \(3 hosts\): success\nweb-25: skipped \(host_absent\)")
+        self.create("waits", "true")
+        run = self.trigger("waits")
+        wait_for(lambda: self.node.execution(run)["hosts"]["success"] == 3, "the other hosts")
+        self.out(*from_guide("run give-up", RUN=run))
+        self.assertEqual(self.node.ended(run)["hosts"]["pending"], 0)
+        self.assertRegex(self.out(*from_guide("host replace", **{"web-07": "web-25"})), r"^sudo chronos agent join \S+\n$")
+        self.assertIn('--yes removes host "web-25"', self.err("host", "remove", "*", "--status", "lost", code=USAGE))
+        self.assertEqual(self.out(*from_guide("host remove", **{"web-07": "web-25"})), 'host "web-25" removed\n')
+        self.err("host", "get", "web-25", code=NOT_FOUND)
+
+    def test_edit_and_drain(self):
+        self.assertEqual(self.out(*from_guide("host edit")), "3 hosts (web-[06-08]) updated\n")
+        self.assertRegex(self.out(*from_guide("host list")), r"\nweb-07 +up .*dc=berlin.* team=web ")
+        self.out("host", "edit", "web-[06-08]", "--remove-tag", "dc", "--for", "")
+        self.assertRegex(self.out("host", "get", "web-07"), r"\ntags: +role=web\nfor: +-\n")
+        self.out(*from_guide("web-07 --wait"))
+        self.assertEqual(self.out("host", "list", "--status", "draining", "-o", "name"), "web-07\n")
+        self.assertIn("web-07: skipped (host_draining)", self.out("host", "run", "*", "--", "true", code=RUN_FAILED))
+        self.out(*from_guide("web-07 --undo"))
+        self.assertEqual(self.out("host", "list", "--status", "up", "-o", "name").split(), NAMES)
+        self.assertIn('no host matches "wbe-07"', self.err("host", "drain", "web-06", "wbe-07", code=NOT_FOUND))
+
+    def test_revoking_a_token_offers_to_remove_its_hosts(self):
+        self.joined("db-1", self.out("host", "token", "create", "db", "--uses", "2", "-o", "name").strip())
+        self.assertRegex(self.out("host", "token", "list"), r"\ndb +\* +- +- +1 +1 +valid ")
+        out, err = self.answering(*from_guide("host token revoke", web="db"), answer="y\n")
+        self.assertEqual((out, err), ('host token "db" revoked, 1 host removed\n', "1 host joined with this token. Remove it too? [y/N] "))
+        self.assertEqual(self.out("host", "list", "-o", "name").split(), NAMES)
+        self.assertRegex(self.out("host", "key", "get", "-o", "name"), r"^sha256:\w+\n$")
+
+
+if __name__ == "__main__":
+    unittest.main()
