@@ -1,4 +1,4 @@
-"""Prints the runs of a node as they end. With --check: until both jobs of the quickstart ran twice, then checks them."""
+"""Prints the runs of a node as they end. With --check: until all jobs of the quickstart ran twice, then checks them."""
 import argparse
 import json
 import sys
@@ -10,10 +10,11 @@ parser = argparse.ArgumentParser()
 parser.add_argument("url")
 parser.add_argument("--check", action="store_true")
 parser.add_argument("--seconds", type=float, default=18)
+parser.add_argument("--hosts", type=int, default=0)
 arguments = parser.parse_args()
 
 ENDED = {"success", "failed", "timeout", "cancelled", "lost", "skipped"}
-PERIOD_S = {"hello": 3, "ping": 4}
+PERIOD_S = {"hello": 3, "ping": 4} | ({"fleet": 5} if arguments.hosts else {})
 
 
 def newest():
@@ -28,6 +29,8 @@ def instant(text):
 def show(run):
     late_ms = round((instant(run["started_at"]) - instant(run["scheduled_time"])) * 1000) if run["started_at"] else "-"
     output = (run["output"] or run["error"] or "").strip().split("\n")[0]
+    if "hosts" in run:
+        output = f'{run["hosts"]["success"]} of {run["hosts"]["total"]} hosts succeeded'
     print(f'{run["scheduled_time"]}  {run["job_name"]:<8} {run["status"]:<8} {run["duration_ms"]} ms'
           f'  started {late_ms} ms after its time  {output}', flush=True)
 
@@ -35,12 +38,14 @@ def show(run):
 def problems(seen):
     """Returns what is wrong. Right is: each job ran at least twice, successfully, and missed no due time in between."""
     for name, period in PERIOD_S.items():
-        runs = sorted((r for r in seen.values() if r["job_name"] == name), key=lambda r: r["scheduled_time"])
+        runs = sorted((r for r in seen.values() if r["job_name"] == name and r["trigger"] != "manual"), key=lambda r: r["scheduled_time"])
         if len(runs) < 2:
             yield f"{name}: {len(runs)} runs, wanted 2 at least"
         for run in runs:
             if run["status"] != "success" or run["trigger"] != "schedule":
                 yield f'{name}: {run["scheduled_time"]} ended {run["status"]}: {run["error"]}'
+            if name == "fleet" and run["hosts"]["success"] != arguments.hosts:
+                yield f'{name}: {run["scheduled_time"]} succeeded on {run["hosts"]["success"]} hosts, wanted {arguments.hosts}'
         for before, after in zip(runs, runs[1:]):
             gap = instant(after["scheduled_time"]) - instant(before["scheduled_time"])
             if abs(gap - period) > 0.001:

@@ -2,20 +2,26 @@
 # From a bare machine to jobs that run: `sh packaging/quickstart.sh`.
 #
 # Installs the tools, builds Chronos into build/, starts a node without a configuration file, creates a shell job and a webhook job that run
-# every few seconds, and shows their runs. Ctrl-C ends it. `--check` ends after at most 20 seconds, with 0 if both jobs ran as scheduled.
+# every few seconds, and shows their runs. Ctrl-C ends it. `--check` ends after at most 20 seconds, with 0 if all jobs ran as scheduled.
+# `--agents 3` also starts three agents on this machine, and a job that runs on each of them.
 set -eu
 cd "$(dirname "$0")/.."
 root=$(pwd)
 
 check=no
-case ${1:-} in
-"") ;;
---check) check=yes ;;
-*)
-    echo "usage: sh packaging/quickstart.sh [--check]" >&2
+agents=0
+usage() {
+    echo "usage: sh packaging/quickstart.sh [--check] [--agents 1..99]" >&2
     exit 2
-    ;;
-esac
+}
+while [ $# -gt 0 ]; do
+    case $1:${2:-} in
+    --check:*) check=yes ;;
+    --agents:[1-9] | --agents:[1-9][0-9]) agents=$2 && shift ;;
+    *) usage ;;
+    esac
+    shift
+done
 
 say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
 [ -t 1 ] || say() { printf '\n%s\n' "$*"; }
@@ -38,10 +44,11 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/chronos-quickstart.XXXXXX")
 node=""
 receiver=""
 watcher=""
+keepers=""
 cleanup() {
     trap - EXIT INT TERM
-    for pid in $watcher $node $receiver; do kill "$pid" 2>/dev/null || true; done
-    for pid in $watcher $node $receiver; do wait "$pid" 2>/dev/null || true; done
+    for pid in $watcher $keepers $node $receiver; do kill "$pid" 2>/dev/null || true; done
+    for pid in $watcher $keepers $node $receiver; do wait "$pid" 2>/dev/null || true; done
     rm -rf "$work"
 }
 trap cleanup EXIT
@@ -53,7 +60,9 @@ receiver=$!
 
 say "3. Start a node (embedded defaults, data in $work/chronos-data)"
 cd "$work"
-"$root/build/bin/chronos" 2>"$work/chronos.log" &
+agents_address=""
+[ "$agents" = 0 ] || agents_address=CHRONOS_AGENTS_ADDRESS=${CHRONOS_AGENTS_ADDRESS:-127.0.0.1:7100}
+env ${agents_address:+"$agents_address"} "$root/build/bin/chronos" 2>"$work/chronos.log" &
 node=$!
 cd "$root"
 server=${CHRONOS_SERVER_HTTP_ADDRESS:-127.0.0.1:8080}
@@ -87,10 +96,42 @@ say "4. Create two jobs"
 ctl job create --name hello --schedule '*/3 * * * * *' --command 'echo "Hello from $CHRONOS_JOB_NAME, scheduled for $CHRONOS_SCHEDULED_TIME"'
 ctl job create --name ping --schedule '@every 4s' --webhook "http://127.0.0.1:$(cat "$work/port")/ping"
 
-say "5. Watch them run"
+# Each agent has its own folder, and runs jobs as the user of this script.
+start_agent() { # NAME
+    "$root/build/bin/chronos" agent join "$work/token" --data-dir "$work/$1" --name "$1" --allow-user "$(id -un)"
+    "$root/build/bin/chronos" agent run --data-dir "$work/$1" 2>"$work/$1.log" &
+    keepers="$keepers $!"
+}
+
+await_agents() {
+    waited=0
+    until [ "$(ctl host list --status up -o name | wc -l)" -eq "$agents" ]; do
+        waited=$((waited + 1))
+        if [ "$waited" -gt 200 ]; then
+            cat "$work"/web-*.log >&2
+            echo "Not all agents are connected after 20 seconds." >&2
+            exit 1
+        fi
+        sleep 0.1
+    done
+}
+
+step=5
+if [ "$agents" -gt 0 ]; then
+    say "5. Start $agents agents, and run a job on each"
+    ctl host token create web --names 'web-*' --tag role=web --uses "$agents" -o name >"$work/token"
+    for number in $(seq "$agents"); do start_agent "web-$number"; done
+    await_agents
+    ctl host list
+    ctl job create --name fleet --schedule '@every 5s' --hosts 'web-*' --placement all --at-once 2 --user "$(id -un)" --command 'echo "Hello from a host"'
+    ctl job trigger fleet --wait
+    step=6
+fi
+
+say "$step. Watch them run"
 if [ "$check" = yes ]; then
-    python3 packaging/quickstart-watch.py "$url" --check --seconds 18
-    say "Both jobs ran as scheduled."
+    python3 packaging/quickstart-watch.py "$url" --check --seconds 18 --hosts "$agents"
+    say "All jobs ran as scheduled."
     exit 0
 fi
 shown="$root/build/bin/chronosctl --server $url"
@@ -104,6 +145,12 @@ Try next, in another terminal:
   $shown job trigger hello
   $shown job create --name nightly --schedule '0 4 * * *' --timezone Europe/Berlin --command 'echo good night'
   curl -s $url/metrics
+END
+[ "$agents" = 0 ] || cat <<END
+  $shown host list
+  $shown run list --job fleet
+END
+cat <<END
 Read on in docs/guides/getting-started.md. Ctrl-C stops the node; its data is deleted with it.
 
 END

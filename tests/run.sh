@@ -165,7 +165,7 @@ TSAN_OPTIONS="suppressions=$PWD/tests/lib/tsan.supp" && export TSAN_OPTIONS
 begin tsan-tests suite build-tsan -j $((2 * jobs))
 begin packages packages # needs root
 end release-tests
-check "quickstart" sh packaging/quickstart.sh --check
+check "quickstart" sh packaging/quickstart.sh --check --agents 3
 end sanitized-tests
 begin fuzzing suite build-fuzz -j "$jobs" -L fuzz
 end tsan-tests
