@@ -37,7 +37,7 @@ endforeach()
 install(FILES docs/man/chronosctl.1 docs/man/chronos-plugin-check.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES docs/man/chronos.yaml.5 DESTINATION ${CMAKE_INSTALL_MANDIR}/man5)
 install(FILES docs/man/chronos-plugins.7 DESTINATION ${CMAKE_INSTALL_MANDIR}/man7)
-install(FILES docs/man/chronos.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
+install(FILES docs/man/chronos.8 docs/man/chronos-agent.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 add_subdirectory(packaging)
 
 # Keeps the directories of the sources, so that the links between the pages work.
@@ -45,7 +45,7 @@ install(FILES README.md CONTRIBUTING.md LICENSE CHANGELOG.md configs/chronos.yam
 install(DIRECTORY configs/prometheus configs/grafana DESTINATION ${CMAKE_INSTALL_DOCDIR}/configs)
 install(FILES core/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/core)
 install(FILES packaging/README.md packaging/repo.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
-install(DIRECTORY packaging/container packaging/kubernetes DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
+install(DIRECTORY packaging/ansible packaging/container packaging/kubernetes DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN man EXCLUDE)
 
 if(CHRONOS_TESTS)

@@ -18,8 +18,9 @@ URL:            https://example.org/chronos
 Source0:        chronos-%{version_}.tar.gz
 BuildRequires:  gcc, cmake >= 3.22, ninja-build, pkgconf-pkg-config
 BuildRequires:  libuv-devel >= 1.42, cjson-devel, libyaml-devel, lmdb-devel, sqlite-devel, libcurl-devel, openssl-devel >= 3.0, libzstd-devel, zlib-devel, libpq-devel, mosquitto-devel
-BuildRequires:  llhttp-devel, libxcrypt-devel, pam-devel, libical-devel
+BuildRequires:  llhttp-devel, libxcrypt-devel, libical-devel
 # The web page also needs esbuild and React, which packaging/install-dependencies.sh gets from npm.
+Requires:       chronos-common = %{version}-%{release}
 # libcurl-minimal, the default of RHEL 9, has no SMTP.
 Requires:       libcurl-full
 Requires:       tzdata
@@ -32,12 +33,34 @@ executor plugin (a shell command, a webhook, or one of your own), and the
 outcome is kept. A few nodes form a Raft cluster; one alone is enough. No
 external database: storage is LMDB or SQLite, chosen in one YAML file.
 
-This package holds the daemon, its plugins and its service.
+This package holds the service of a node, its configuration and the manual.
+
+%package agent
+Summary:        Distributed cron: agent that runs jobs on a host
+Group:          System Environment/Daemons
+Requires:       chronos-common = %{version}-%{release}
+Requires:       pam
+Requires(pre):  shadow-utils
+Recommends:     ca-certificates
+
+%description agent
+The agent connects this machine to a cluster of Chronos nodes, and runs their
+jobs as cron would. It listens on no port, and does nothing until you run
+"chronos agent join".
+
+%package common
+Summary:        Distributed cron: program and plugins for nodes and agents
+Group:          System Environment/Daemons
+Conflicts:      chronos < %{version}-%{release}
+
+%description common
+The program "chronos" and the bundled plugins. This package starts no service:
+install chronos for a node, or chronos-agent for a host.
 
 %package executor-sql
 Summary:        Distributed cron: jobs that run SQL statements
 Group:          System Environment/Daemons
-Requires:       chronos = %{version}-%{release}
+Requires:       chronos-common = %{version}-%{release}
 
 %description executor-sql
 The executor "sql" of Chronos runs statements on PostgreSQL, and keeps their
@@ -46,7 +69,7 @@ rows and errors as the output of the run.
 %package executor-container
 Summary:        Distributed cron: jobs that run containers
 Group:          System Environment/Daemons
-Requires:       chronos = %{version}-%{release}
+Requires:       chronos-common = %{version}-%{release}
 
 %description executor-container
 The executor "container" of Chronos runs an image with Podman or Docker, keeps
@@ -55,7 +78,7 @@ its output, and removes the container at the end.
 %package executor-mqtt
 Summary:        Distributed cron: jobs that send MQTT messages
 Group:          System Environment/Daemons
-Requires:       chronos = %{version}-%{release}
+Requires:       chronos-common = %{version}-%{release}
 
 %description executor-mqtt
 The executor "mqtt" of Chronos publishes a message to a broker, and waits
@@ -92,6 +115,8 @@ cmake --build build-rpm %{?_smp_mflags}
 DESTDIR=%{buildroot} cmake --install build-rpm --strip
 find %{buildroot}%{_mandir} -type f -exec gzip -9n {} +
 install -d -m 0750 %{buildroot}%{state_dir}
+install -d -m 0700 %{buildroot}%{state_dir}-agent
+install -D -m 0644 packaging/pam/fedora/chronos %{buildroot}/etc/pam.d/chronos
 rm %{buildroot}/usr/share/doc/chronos/LICENSE
 
 %pre
@@ -125,11 +150,62 @@ if [ -d /run/systemd/system ]; then
   [ "$1" -eq 0 ] || systemctl try-restart chronos.service || :
 fi
 
+%pre agent
+getent group chronos-agent >/dev/null || groupadd -r chronos-agent
+getent passwd chronos-agent >/dev/null || \
+  useradd -r -g chronos-agent -d /nonexistent -s /sbin/nologin -c "Network process of the Chronos agent" chronos-agent
+getent group chronos-jobs >/dev/null || groupadd -r chronos-jobs
+getent passwd chronos-jobs >/dev/null || \
+  useradd -r -g chronos-jobs -d %{state_dir}-jobs -s /sbin/nologin -c "Jobs of Chronos" chronos-jobs
+exit 0
+
+%post agent
+[ -e %{state_dir}-jobs ] || install -d -m 0750 -o chronos-jobs -g chronos-jobs %{state_dir}-jobs
+[ "$1" -ne 1 ] || systemctl --no-reload preset chronos-agent.service || :
+[ ! -d /run/systemd/system ] || systemctl daemon-reload || :
+
+%preun agent
+if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
+  systemctl --no-reload disable --now chronos-agent.service || :
+fi
+
+%postun agent
+if [ -d /run/systemd/system ]; then
+  systemctl daemon-reload || :
+  if [ "$1" -ne 0 ]; then
+    systemctl try-restart chronos-agent.service || :
+  elif ! grep -q /chronos-agent-runs.service /proc/self/cgroup; then
+    # This ends running commands. If a job removes the package, it would kill rpm.
+    systemctl stop chronos-agent-runs.service 2>/dev/null || :
+  fi
+fi
+
 %files
-%license LICENSE packaging/debian/copyright
+%license LICENSE
 %doc %{_docdir}/chronos
 %config(noreplace) /etc/chronos/chronos.yaml
 %dir /etc/chronos
+/usr/lib/chronos/setup
+%{_unitdir}/chronos.service
+/usr/lib/sysusers.d/chronos.conf
+%dir %{_datadir}/chronos
+%{_datadir}/chronos/systemd
+%{_mandir}/man5/chronos.yaml.5*
+%attr(0750,chronos,chronos) %dir %{state_dir}
+
+%files agent
+%license LICENSE
+%config(noreplace) /etc/pam.d/chronos
+%dir /etc/chronos
+/usr/lib/chronos/chronos-agent*
+/usr/lib/chronos/prepare-runs-cgroup
+%{_unitdir}/chronos-agent*.service
+/usr/lib/sysusers.d/chronos-agent.conf
+%{_mandir}/man8/chronos-agent.8*
+%attr(0700,root,root) %dir %{state_dir}-agent
+
+%files common
+%license LICENSE packaging/debian/copyright
 %{_bindir}/chronos
 %dir /usr/lib/chronos
 /usr/lib/chronos/chronos-plugin-host
@@ -139,15 +215,8 @@ fi
 /usr/lib/chronos/plugins/executor_smtp.so
 /usr/lib/chronos/plugins/storage_*.so
 /usr/lib/chronos/plugins/chronos-shell-guardian
-/usr/lib/chronos/setup
-%{_unitdir}/chronos.service
-/usr/lib/sysusers.d/chronos.conf
-%dir %{_datadir}/chronos
-%{_datadir}/chronos/systemd
-%{_mandir}/man5/chronos.yaml.5*
 %{_mandir}/man7/chronos-plugins.7*
 %{_mandir}/man8/chronos.8*
-%attr(0750,chronos,chronos) %dir %{state_dir}
 
 %files executor-sql
 %license LICENSE

@@ -226,7 +226,7 @@ three_nodes() {
         node_config "$number" >"$work/share/node.yaml"
         inside install -m 0644 /share/node.yaml "/etc/chronos/$(unit "$number").yaml" || return 1
         [ "$number" = 1 ] || inside sh -c "sed 's|/chronos/chronos.yaml|/chronos/chronos-$number.yaml|; s|StateDirectory=chronos|&-$number|;
-            s|RuntimeDirectory=chronos|&-$number|; s|/var/lib/chronos\$|&-$number|' /lib/systemd/system/chronos.service >/run/systemd/system/chronos-$number.service"
+            s|RuntimeDirectory=chronos|&-$number|; s|=/run/chronos|&-$number|; s|/var/lib/chronos\$|&-$number|' /lib/systemd/system/chronos.service >/run/systemd/system/chronos-$number.service"
     done
     inside systemctl daemon-reload && inside systemctl start chronos chronos-2 chronos-3 && until_true 30 leader_is chronos-1 3 &&
         ctl job create --name all --schedule '@every 1s' --command true >/dev/null && until_true 30 succeeded all
@@ -292,7 +292,7 @@ upgrade() {
 others_lead() { leader_is chronos-2 3 || leader_is chronos-3 3; }
 
 remove() {
-    inside systemctl stop chronos-2 chronos-3 && apt_get remove chronos &&
+    inside systemctl stop chronos-2 chronos-3 && apt_get remove chronos chronos-common &&
         inside test -d /var/lib/chronos/log && inside test -e /etc/chronos/chronos.yaml && ! inside test -e /usr/bin/chronos &&
         { [ "${older_is_release:-}" ] || inside test -e /etc/chronos/admin.token; } &&
         ! inside systemctl is-active -q chronos

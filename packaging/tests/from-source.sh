@@ -16,5 +16,16 @@ service_from_source() {
         inside /opt/chronos/bin/chronosctl job create --name hello --schedule @manually --command 'id -un' >/dev/null &&
         says "ended: success" inside /opt/chronos/bin/chronosctl job trigger hello --wait &&
         says "as the user chronos-jobs" inside journalctl -u chronos -o cat &&
-        inside systemctl disable -q --now chronos
+        agent_from_source && inside systemctl disable -q --now chronos
+}
+
+agent_from_source() {
+    units=/opt/chronos/lib/systemd/system
+    inside systemd-sysusers /opt/chronos/lib/sysusers.d/chronos-agent.conf && inside sh -c 'cat >/etc/pam.d/chronos' <packaging/pam/debian/chronos &&
+        inside systemctl link -q $units/chronos-agent.service $units/chronos-agent-runs.service &&
+        inside /opt/chronos/bin/chronos agent join --local --name here >/dev/null &&
+        inside /opt/chronos/bin/chronosctl job create --name there --schedule @manually --hosts here --command 'cat /proc/self/cgroup' >/dev/null &&
+        says /chronos-agent-runs.service/ inside /opt/chronos/bin/chronosctl job trigger there --wait &&
+        inside systemctl stop chronos-agent && inside systemctl disable -q chronos-agent chronos-agent-runs && inside systemctl stop chronos-agent-runs &&
+        inside rm -r /var/lib/chronos-agent /etc/pam.d/chronos
 }

@@ -100,3 +100,20 @@ for _ in $(seq 100); do
 done
 run again 'echo "back $((6 * 7))"' '  limits: {memory: 32MiB}'
 says "back 42" /tmp/again
+
+# The agent: a run has a cgroup with limits outside the service's, so it outlives all processes of the service.
+chronos agent join --local --name here >/dev/null
+on_the_host='placement: {hosts: [here]}'
+run host-memory 'tail /dev/zero | cat' "  limits: {memory: 32MiB}
+$on_the_host"
+says "limits.memory: 32MiB" /tmp/host-memory
+mkfifo -m 0666 /tmp/begun /tmp/go
+run outlives 'cat /proc/self/cgroup; echo >/tmp/begun; read -r word </tmp/go; echo "went $word"' "$on_the_host" &
+read -r _ </tmp/begun
+systemctl kill --signal=KILL chronos-agent
+systemctl restart chronos-agent
+echo on >/tmp/go
+wait
+says "0::/system.slice/chronos-agent-runs.service/" /tmp/outlives
+says "went on" /tmp/outlives
+says "ended: success" /tmp/outlives

@@ -9,7 +9,8 @@ in_machine() {
         mount --bind /dev "$machine/dev" || return 1
     sed -n 's/^    {"\(.*\)", SANDBOX_\(.*\)},$/\2 \1/p' core/sandbox/sandbox.c >"$machine/share/sandbox"
     # systemd does not run yet, so this enables the service but does not start it.
-    chroot "$machine" sh -c 'DEBIAN_FRONTEND=noninteractive dpkg -i /share/chronos_*.deb /share/chronosctl_*.deb' >"$work/machine.log" 2>&1 || {
+    chroot "$machine" sh -c 'DEBIAN_FRONTEND=noninteractive dpkg -i /share/chronos_*.deb /share/chronosctl_*.deb /share/chronos-common_*.deb \
+        /share/chronos-agent_*.deb' >"$work/machine.log" 2>&1 || {
         tail -5 "$work/machine.log" >&2
         return 1
     }
@@ -42,6 +43,7 @@ for user in chronos chronos-jobs; do
     mkdir -p /var/lib/$user
     mount -t tmpfs -o "mode=750,uid=$(id -u $user),gid=$(id -g $user)" tmpfs /var/lib/$user
 done
+mount -t tmpfs -o mode=700 tmpfs /var/lib/chronos-agent
 exec /lib/systemd/systemd --unit=script.service --show-status=no
 END
     chmod +x "$machine/share/init"

@@ -35,6 +35,12 @@ fetch() {
     }
 }
 
+# download FOLDER PACKAGES: as fetch, for an overlay. It updates apt's lists only if they are missing or outdated.
+download() {
+    # shellcheck disable=SC2086 # a list
+    chroot "$1" apt-get install -q -y --download-only --no-install-recommends $2 >"$work/fetch.log" 2>&1 || fetch "$1" "$2"
+}
+
 # The names in Depends of our packages.
 dependencies() {
     for deb in "$packages"/*.deb; do
@@ -54,12 +60,30 @@ mount_overlay() {
     rm -f "$1/root/var/lib/man-db/auto-update" # saves minutes for an index of all man pages
 }
 
+# The folders of this process in the hierarchies that systemd manages.
+own_cgroups() {
+    awk 'NR == FNR {split($0, part, ":"); path[part[2]] = part[3]; next}
+        $3 == "cgroup2" {print $2 path[""]} $4 ~ /name=systemd/ {print $2 path["name=systemd"]}' /proc/self/cgroup /proc/self/mounts | grep ^/sys/fs/cgroup
+}
+
+# in_cgroup NAME COMMAND...: replaces this subshell by the command, in a new cgroup. Two systemds in one cgroup would end each other's services.
+in_cgroup() {
+    for parent in $(own_cgroups); do
+        mkdir "$parent/$1" && echo 0 >"$parent/$1/cgroup.procs" || exit 1
+    done
+    shift
+    exec "$@"
+}
+
 # boot FOLDER: boots systemd there up to basic.target, without the services of this machine.
 boot() {
     booted=$1
-    systemd-nspawn --quiet --directory "$1" --machine "chronos-$$" --private-network --register=no --keep-unit --link-journal=no \
+    boots=${boots:-0}
+    in_cgroup "chronos-root-$$-$boots" \
+        systemd-nspawn --quiet --directory "$1" --machine "chronos-$$-$boots" --private-network --register=no --keep-unit --link-journal=no \
         --bind-ro "$packages:/packages" --bind "$work/share:/share" --boot -- --unit=basic.target </dev/null >"$work/boot.log" 2>&1 &
     nspawn=$!
+    boots=$((boots + 1))
     tries=0
     # PID 1 of the root is the only child of systemd-nspawn.
     until leader=$(pgrep -P "$nspawn" | head -1) && [ -n "$leader" ] && inside systemctl is-active -q basic.target 2>/dev/null; do
@@ -98,6 +122,9 @@ leave() {
     trap - EXIT
     halt
     unmount_all
+    for parent in $(own_cgroups); do
+        find "$parent/chronos-root-$$-"* -depth -type d -delete 2>/dev/null
+    done
     [ "${KEEP:-}" ] || rm -rf --one-file-system "$work"
 }
 

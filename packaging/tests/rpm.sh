@@ -7,6 +7,7 @@ set -u
 cd "$(dirname "$0")/../.." || exit 1
 . packaging/tests/root.sh
 . packaging/tests/checks.sh
+. packaging/tests/agent.sh
 mounted=""
 work=$(mktemp -d)
 packages=$work/rpms
@@ -29,7 +30,7 @@ machine_provides() {
 machine_package() {
     {
         printf 'Name: this-machine\nVersion: 1\nRelease: 1\nSummary: what is here\nLicense: none\nBuildArch: noarch\n'
-        printf 'Provides: %s\n' /bin/sh /usr/bin/pkg-config tzdata shadow-utils libcurl-full "rtld(GNU_HASH)"
+        printf 'Provides: %s\n' /bin/sh /usr/bin/pkg-config tzdata shadow-utils pam libcurl-full "rtld(GNU_HASH)"
         machine_provides | sed 's/^/Provides: /'
         printf '%%description\nnone\n%%files\n'
     } >"$work/machine.spec"
@@ -38,17 +39,24 @@ machine_package() {
 
 install_and_run() {
     inside rpm --initdb && inside sh -c 'rpm -i /packages/noarch/this-machine-*.rpm' &&
-        inside sh -c 'rpm -i --excludedocs /packages/chronos-[0-9]*.rpm /packages/chronosctl-*.rpm /packages/chronos-devel-*.rpm' &&
+        inside sh -c 'rpm -i --excludedocs /packages/chronos-[0-9]*.rpm /packages/chronos-common-*.rpm /packages/chronosctl-*.rpm /packages/chronos-devel-*.rpm' &&
         inside rpm -V chronosctl chronos-devel && [ "$(inside stat -c '%a %U %G' /var/lib/chronos)" = "750 chronos chronos" ] &&
         inside systemctl start chronos && [ "$(inside systemctl is-enabled chronos)" = enabled ] &&
         ctl job create --name first --schedule '@every 1s' --command true >/dev/null && until_true 30 succeeded first
+}
+# Debian's PAM lacks the files that the one of the rpm includes.
+an_agent() {
+    inside sh -c 'rpm -i --excludedocs /packages/chronos-agent-*.rpm && cat >/etc/pam.d/chronos' <packaging/pam/debian/chronos &&
+        inside chronos agent join --local --name here >/dev/null && says "I am chronos-jobs" on_host here who 'echo "I am $(id -un)"' &&
+        outlives here inside sh -c 'rpm -U --force --excludedocs /packages/chronos-agent-*.rpm' &&
+        inside rpm -e chronos-agent 2>/dev/null && agent_is_gone
 }
 replace_and_remove() {
     inside systemctl stop chronos-2 chronos-3
     before=$(main_pid)
     inside sh -c 'echo "# edited by hand" >>/etc/chronos/chronos.yaml && rpm -U --force --excludedocs /packages/chronos-[0-9]*.rpm' &&
         another_pid "$before" && says "# edited by hand" inside cat /etc/chronos/chronos.yaml && until_true 10 says all ctl job list -o name &&
-        inside rpm -e chronos && ! inside test -e /usr/bin/chronos && inside test -d /var/lib/chronos/log &&
+        inside rpm -e chronos chronos-common && ! inside test -e /usr/bin/chronos && inside test -d /var/lib/chronos/log &&
         says "# edited by hand" inside sh -c 'cat /etc/chronos/chronos.yaml*'
 }
 
@@ -75,6 +83,7 @@ mount_overlay "$work/overlay" / && boot "$work/overlay/root" || failed "a root"
 install_and_run || failed "install, start, first run"
 sqlite || failed "sqlite"
 a_plugin || failed "a plugin built with chronos-devel"
+an_agent || failed "an agent"
 three_nodes || failed "three nodes"
 replace_and_remove || failed "replace, remove"
-echo "rpm: $([ "${PACKAGES:-}" ] || echo built twice the same,) rpmlint content, installed, run, both backends, a plugin, three nodes, replaced, removed"
+echo "rpm: $([ "${PACKAGES:-}" ] || echo built twice the same,) rpmlint content, installed, run, both backends, a plugin, an agent, three nodes, replaced, removed"

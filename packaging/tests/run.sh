@@ -3,7 +3,7 @@
 #
 #   short   for CI: the Debian packages, in an overlay of this machine's system; upgrades from the same build under an older version
 #   same    as short, in a clean root made by debootstrap
-#   (none)  also: the same build twice, rpms, a clean root made by debootstrap, an upgrade from an earlier commit with its data
+#   (none)  also: the same build twice, rpms, the Ansible role, a clean root made by debootstrap, an upgrade from an earlier commit with its data
 #
 # $PACKAGES: a folder with Debian packages of build.sh, to test instead of a new build. $KEEP=1 keeps the work folder.
 # $ROOT: an existing clean root; the tests do not change it. $CHRONOS_TEST_UPGRADE_FROM: the earlier commit for the upgrade.
@@ -12,6 +12,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . packaging/tests/root.sh
 . packaging/tests/machine.sh
 . packaging/tests/checks.sh
+. packaging/tests/agent.sh
 . packaging/tests/from-source.sh
 mode=${1:-full}
 # The clone may belong to another user than root.
@@ -62,7 +63,7 @@ lint_debs() {
 
 sizes() {
     rm -rf "$work/files"
-    dpkg-deb -x "$packages"/chronos_*.deb "$work/files" || return 1
+    dpkg-deb -x "$packages"/chronos_*.deb "$work/files" && dpkg-deb -x "$packages"/chronos-common_*.deb "$work/files" || return 1
     bytes=$(cat "$work/files/usr/bin/chronos" "$work/files/usr/lib/chronos/plugins/"* | wc -c)
     echo "daemon and plugins: $bytes bytes"
     [ "$bytes" -lt 3000000 ]
@@ -82,13 +83,17 @@ same() {
     done
 }
 
-# Copies of $packages with an older version number.
+# Copies of $packages with an older version number. As in the releases, chronos has the files of chronos-common.
 older_of_the_same() {
     mkdir "$work/older"
     for name in chronos chronosctl; do
-        dpkg-deb -R "$packages"/${name}_*.deb "$work/older/$name" &&
-            sed -i 's/^Version: .*/Version: 0older/; s/(= [^)]*)/(= 0older)/' "$work/older/$name/DEBIAN/control" &&
-            dpkg-deb -b "$work/older/$name" "$packages/${name}_0older_all.deb" >/dev/null || return 1
+        dpkg-deb -R "$packages"/${name}_*.deb "$work/older/$name" || return 1
+    done
+    dpkg-deb -x "$packages"/chronos-common_*.deb "$work/older/chronos" && rm -r "$work/older/chronos/usr/share/doc/chronos-common" || return 1
+    libraries=$(dpkg-deb -f "$packages"/chronos-common_*.deb Depends)
+    for name in chronos chronosctl; do
+        sed -i "s/^Version: .*/Version: 0older/; s/(= [^)]*)/(= 0older)/; s/chronos-common (= 0older)/$libraries/" "$work/older/$name/DEBIAN/control" &&
+            dpkg-deb -Znone -b "$work/older/$name" "$packages/${name}_0older_all.deb" >/dev/null || return 1
     done
 }
 
@@ -142,6 +147,7 @@ try_in() {
     check "remove" remove
     check "install again, with the data of before" again
     check "purge" purge
+    try_agent
     halt
 }
 
@@ -167,7 +173,8 @@ check "pods of Kubernetes" pods
 if [ "$mode" = short ]; then
     check "an older version to upgrade from" older_of_the_same
     check "repository" repository
-    check "root" mount_overlay "$work/overlay" / && try_in "$work/overlay/root" ""
+    check "root" mount_overlay "$work/overlay" / && check "tools for jobs" download "$work/overlay/root" "$tools_for_jobs" &&
+        try_in "$work/overlay/root" ""
     finish
 fi
 
@@ -182,8 +189,9 @@ else
     check "an earlier commit's packages" older_of_another_commit
 fi
 check "repository" repository
+check "the Ansible role" sh packaging/tests/ansible.sh "$packages"
 # Stays unchanged, so that $ROOT can name it in later runs.
 [ "${ROOT:-}" ] || check "clean root" make_clean "$work/clean" || finish
-check "root" mount_overlay "$work/overlay" "${ROOT:-$work/clean}" && check "dependencies" fetch "$work/overlay/root" "$build_plugin" &&
+check "root" mount_overlay "$work/overlay" "${ROOT:-$work/clean}" && check "dependencies" fetch "$work/overlay/root" "$build_plugin $tools_for_jobs" &&
     try_in "$work/overlay/root" "$build_plugin"
 finish
