@@ -1,10 +1,11 @@
 #!/bin/sh
-# Installs what Chronos needs, with apt or dnf: `sh packaging/install-dependencies.sh [build|package|test|package-test|long|bench]`.
+# Installs what Chronos needs, with apt or dnf: `sh packaging/install-dependencies.sh [build|package|test|package-test|ansible-test|long|bench]`.
 #
 #   build (default)  to build and run Chronos
 #   package          to build its packages
 #   test             to run the tests; also gets a few tools from PyPI and npm
 #   package-test     to test the packages
+#   ansible-test     to test the Ansible role, in addition
 #   long             to run `tests/run.sh long`, in addition
 #   bench            to run the benchmarks
 #
@@ -127,10 +128,10 @@ build) groups="compile run" ;;
 package) groups="compile package" ;;
 test) groups="compile run test" ;;
 package-test) groups="compile run package package-test" ;;
-long) groups=long ;;
+ansible-test | long) groups=$what ;;
 bench) groups="compile run bench" ;;
 *)
-    echo "usage: $0 [build|package|test|package-test|long|bench]" >&2
+    echo "usage: $0 [build|package|test|package-test|ansible-test|long|bench]" >&2
     exit 2
     ;;
 esac
