@@ -11,6 +11,7 @@ import json
 import os
 import re
 import shutil
+import subprocess
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -27,6 +28,7 @@ BODY_MAX = 1 << 20  # server.http.max_body_bytes
 JOBS, RUNS = (100000, 1000000) if IS_FULL else (2000, 2000)
 PARENTS = min(JOBS // 2, LIMITS["DEPENDS_ON_MAX"])
 BUSY_JOBS = 10  # they have the runs
+HOSTS = 10000 if IS_FULL else 100
 HARD_JOBS = 1000 if IS_FULL else 40
 ADMIN = f"chr_{1:064x}"
 PASSWORD, PASSWORD_HASH = "a password for tests", "$2b$04$abcdefghijklmnopqrstuuU9tuCsSfvqLb3ZvMivaBDcGya0m8DpG"  # bcrypt with the lowest cost
@@ -291,6 +293,33 @@ def runs(c, admin):
     c.node.ended(c.ask("POST", "jobs/large-0/trigger", {"config": large_config("z"), "force": True}).json["id"])
 
 
+def hosts(c, admin):
+    name = f"of-{c.name}"
+    fields = {"name": name, "uses": HOSTS, "for": {"team": "a"}, "tags": {f"{i:063}": "v" * 60 for i in range(LIMITS["HOST_TAGS_MAX"])}}
+    line = [next(BUILD.glob("tests/**/chronos-swarm")), "--token", admin.ask("POST", "host-tokens", fields).json["token"], "--hosts", str(HOSTS)]
+    with subprocess.Popen([*line, "--prefix", f"{name}-", "--exit-code", "1"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL):
+        wait_for(lambda: admin.ask("GET", f"hosts?token={name}&limit=1").json["counts"]["up"] == HOSTS, "the hosts", DEADLINE_S)
+        patterns = [f"*-*-*{i}x" for i in range(LIMITS["HOST_PATTERNS_MAX"] - 1)] + [f"{name}-*"]
+        c.ask("POST", "jobs", job(f"hosts-{name}", executor="shell", config={"command": "false"}, retry_policy={"max_attempts": 1},
+                                  placement={"hosts": patterns, "all": True}))
+        run = c.node.ended(c.ask("POST", f"jobs/hosts-{name}/trigger").json["id"], DEADLINE_S)
+        c.get("hosts?limit=1000", "hosts?name=" + ",".join(patterns[:80]), f"hosts/{name}-1", f"hosts/{name}-1/runs?limit=1000", "attention",
+              "cluster/status", "events?topic=host", f"jobs/hosts-{name}/explain?at={run['scheduled_time']}&host=none")
+        c.get(*(f"executions/{run['id']}/{rest}" for rest in ("hosts?limit=1000", "grid", "outputs?hosts=100000", f"output?host={name}-1")))
+        c.ask("GET", f"executions/{run['id']}/output?host=none", status=(404,))
+        for action in ("pause", "resume", f"hosts/{name}-1/give-up"):
+            c.ask("POST", f"executions/{run['id']}/{action}", status=(409,))
+        c.ask("PATCH", f"hosts/{name}-1", {"tags": fields["tags"], "draining": True})
+        c.ask("POST", f"hosts/{name}-1/replace")
+        c.ask("DELETE", f"hosts/{name}-1")
+        c.ask("POST", "host-tokens", {**fields, "name": "unused"})
+        c.get("host-tokens?limit=1000", f"host-tokens/{name}", "host-key")
+        c.ask("POST", "host-key/rotate")
+        for caller in (c, admin):
+            caller.ask("DELETE", f"host-tokens/{name}?remove_hosts=true", status=(200, 404))
+        wait_for(lambda: "hosts" not in admin.ask("GET", "cluster/status").json, "the removal of the hosts", DEADLINE_S)
+
+
 def backfills(c, admin):
     most = span(LIMITS["BACKFILL_SLOTS_MAX"])
     c.ask("POST", "jobs/busy-0/backfill?dry_run=true", {**most, "include_done": False})
@@ -360,7 +389,7 @@ def bad_input(c, admin):
                 c.send(method, path, body)
 
 
-CASES = (the_node, events, lists_of_jobs, reads_of_jobs, changes_of_jobs, imports, runs, backfills, pings, resources, pauses,
+CASES = (the_node, events, lists_of_jobs, reads_of_jobs, changes_of_jobs, imports, runs, hosts, backfills, pings, resources, pauses,
          tokens_and_sessions, snapshots, bad_input)
 
 
@@ -376,7 +405,7 @@ class LoopTest(TestCase):
         people = {f"person-{i}": {"password_hash": PASSWORD_HASH, "role": "viewer"} for i in range(100)}
         node.config = json.dumps({"auth": {"tokens_file": str(node.work / "tokens"), "users": people}, "executors": {"noop": {}},
                                   "plugins": {"load": [{"path": plugin, "isolation": "in_process"}]}, "output": {"captured_bytes": "4MiB"},
-                                  "metrics": {"jobs_max": LIMITS["METRICS_JOBS_MAX"]}})
+                                  "agents": {"address": "127.0.0.1:0"}, "metrics": {"jobs_max": LIMITS["METRICS_JOBS_MAX"]}})
         return node
 
     def note_turns(self, node, during):
