@@ -49,7 +49,7 @@ agent_alone() {
 join_with_token() {
     # shellcheck disable=SC2086 # a list
     apt_get install $installed && inside useradd --create-home --shell /bin/sh anna &&
-        inside sh -c 'echo CHRONOS_AGENTS_ADDRESS=127.0.0.1:7100 >>/etc/chronos/service.env' && restart &&
+        inside sh -c 'echo CHRONOS_AGENTS_ADDRESS=127.0.0.1:7100 >>/etc/chronos/service.env' && restart && until_true 30 says :7100 ctl host key get &&
         says "sudo chronos agent join" ctl host token create web --names 'web-*' && line=$(grep ^sudo "$work/said") &&
         says Joined inside sh -c "$line --name web-1 --allow-user root --allow-user anna" && is_connected &&
         [ "$(inside stat -c '%a %U' /var/lib/chronos-agent)" = "700 root" ] &&
