@@ -28,6 +28,7 @@ token_numbers = itertools.count(1)
 
 def token(node, **fields):
     """Creates a host token, by default for any name and 100 uses, and returns the word for `join`."""
+    wait_for(lambda: node.get("/api/v1/host-key").json["addresses"], "the node to publish its address for agents")
     answer = node.post("/api/v1/host-tokens", {"name": f"token-{next(token_numbers)}", "names": "*", "uses": 100, **fields})
     assert answer.status == 201, answer
     return answer.json["token"]

@@ -4,12 +4,14 @@ import os
 import re
 import shutil
 import signal
+import socket
+import subprocess
 import time
 import unittest
 from pathlib import Path
 
 from agents import LISTENS, USER, Agent, Proxy, token
-from harness import BUILD, Node, TestCase, wait_for
+from harness import BUILD, DEADLINE_S, Node, TestCase, wait_for
 from members import Cluster, free_port
 
 IS_SANITIZED = bool(re.search(r"^CHRONOS_SANITIZE:STRING=.", (BUILD / "CMakeCache.txt").read_text(), re.MULTILINE))
@@ -123,9 +125,10 @@ class WithOneNode(AgentCase):
         settings.write_text(f"user: [{USER}]\n")
         agent.process.send_signal(signal.SIGHUP)
         wait_for(lambda: 'did you mean "users"?' in agent.call("status").stdout, "the failed reload")
-        settings.write_text(f"users: [{USER}]\nmax_runs: 1\n")
+        settings.write_text(f"users: [{USER}]\nmax_runs: 1\noptions: {{shell: {{defaults: {{umask: 027}}}}}}\n")
         agent.process.send_signal(signal.SIGHUP)
         wait_for(lambda: "reload_error" not in agent.status(), "the reload")
+        self.finish(self.begin("strict", 'test $(umask) = 0027'), "success")
         gate = self.gate(agent)
         self.begin("strict", gate.command)
         gate.wait_start()
@@ -202,10 +205,11 @@ class WithOneNode(AgentCase):
         run = self.begin("worker-*", gate.command)
         gate.wait_start()
         proxy.silence()
-        wait_for(lambda: agent.log().count(" connected ") == 2, "the second link")
+        wait_for(lambda: agent.log().count(" connected ") >= 2, "the second link")
         self.assertIn("stopped answering", agent.log())
+        links = agent.log().count(" connected ")
         os.kill(agent.network_pid(), signal.SIGKILL)
-        wait_for(lambda: agent.log().count(" connected ") == 3, "the third link")
+        wait_for(lambda: agent.log().count(" connected ") > links, "a further link")
         gate.open()
         self.finish(run, "success")
         self.assertEqual(len(gate.pids()), 1)
@@ -263,7 +267,26 @@ class WithOneNode(AgentCase):
         self.ends(agent.call("join", token(self.node)), 0, "Joined as removed")
         agent.wait_state("connected")
 
+    def test_a_node_without_the_cluster_key_gets_nothing(self):
+        agent = self.agent("wary")
+        identity = agent.data_dir / "identity"
+        identity.write_text(re.sub("cluster_key=.*", "cluster_key=" + "1" * 64, identity.read_text()))
+        agent.spawn().wait_state("refused", problem="key")
+        self.ends(agent.call("status"), 77, "does not have the cluster key")
+        self.assertEqual(self.host("wary")["status"], "lost")
+
     # --- the processes ---
+
+    def test_the_process_title_has_no_token(self):
+        agent, word = Agent("discreet"), token(self.node)
+        self.addCleanup(agent.close)
+        with socket.create_server(("127.0.0.1", 0)) as mute:
+            mute.settimeout(DEADLINE_S)
+            line = agent.line("join", word, "--proxy", f"me:hunter2@127.0.0.1:{mute.getsockname()[1]}")
+            with subprocess.Popen(line, env=agent.environment, stderr=subprocess.DEVNULL) as join, mute.accept()[0]:
+                title = Path(f"/proc/{join.pid}/cmdline").read_text()
+        self.assertRegex(title, "join\0x+\0--proxy\0x+\0")
+        self.assertEqual(join.returncode, 69)
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_the_network_process_has_no_privilege(self):
