@@ -25,10 +25,8 @@ struct known_host {
 void fleet_init(struct scheduler *s)
 {
     struct fleet *fleet = s->fleet = must_have(calloc(1, sizeof *fleet));
-    map_init(&fleet->hosts);
-    map_init(&fleet->names);
-    map_init(&fleet->sessions);
-    map_init(&fleet->rollouts);
+    /* They take no random numbers of their own, so that the seeds of the simulator keep their histories. */
+    fleet->hosts = fleet->names = fleet->sessions = fleet->rollouts = (struct map){.seed = s->runs.seed};
     heap_init(&fleet->steps);
     fleet->version = fleet->seen_version = 1;
     fleet->holds_ms = fleet->sessions_ms = INT64_MAX;

@@ -392,7 +392,8 @@ void model_apply(struct sim *sim, struct node *node, const struct blob *blob)
     sim->model->is_raised |= sim->model->is_tagged;
     rules_entry(sim, command);
     for (uint32_t i = 0; i < node->stack->changes.count; i++)
-        change_one(sim, node, &node->stack->changes.items[i]);
+        if (!hosts_take_change(sim, node, &node->stack->changes.items[i]))
+            change_one(sim, node, &node->stack->changes.items[i]);
 }
 
 /* Each attempt of a run starts at most once in the whole run of the simulator. */

@@ -232,6 +232,7 @@ void stack_event(struct sim *sim, struct node *node)
 {
     leader_run(sim, node);
     attempts_run(sim, node);
+    hosts_run(sim, node);
     if (!stop_run(sim, node))
         return;
     event_push(sim, sim->now + STACK_EVERY, EVENT_STACK, node, NULL, 0, 0);
@@ -276,6 +277,11 @@ void stack_world_begin(struct sim *sim)
     model->duties.has_rules = model->raises_at != UINT64_MAX && sim_below(sim, 3) > 0;
     model->duties.has_pauses = model->duties.has_rules && sim_below(sim, 2) == 0;
     plan_upgrade(sim, model);
+    if (!sim->options.hosts)
+        return;
+    model->raises_at = model->upgrades_at = 0;
+    model->wanted = 1;
+    model->duties.has_rules = model->duties.has_pauses = model->flow.is_wanted = false;
 }
 
 void stack_world_end(struct sim *sim)

@@ -165,6 +165,7 @@ struct model {
     struct duties duties;
     struct flow flow;
     struct receiver receiver;
+    struct model_hosts *hosts; /* NULL: none yet */
     struct model_job jobs[MODEL_JOBS_MAX];
     uint32_t job_count, wanted;
     struct map runs;
@@ -255,6 +256,11 @@ void duties_end(struct sim *sim);                                               
 bool flow_is_busy(const struct sim *sim);                                      /* users work on the flow */
 bool flow_command(struct sim *sim, struct node *node, struct buffer *command); /* false: another one, please */
 void flow_job(struct sim *sim, struct model_job *job);                         /* call it for a new job */
+
+/* --- hosts.c: jobs on hosts, if options.hosts is set --- */
+void hosts_run(struct sim *sim, struct node *node); /* the node's agents, and users */
+bool hosts_take_change(struct sim *sim, struct node *node,
+                       const struct state_change *change); /* false: of another job */
 
 /* --- rounds.c: rules for rounds and joins --- */
 void rounds_open(struct sim *sim, struct model_run *run, const struct open_run *open); /* call it for a new run */

@@ -69,7 +69,7 @@ static void take_assignment(struct world *w, struct round *round, const struct s
     uint16_t *newest = &round->attempts[job->rules.on_all_hosts ? change->host : 0];
     assert_true(change->count > *newest);
     *newest = (uint16_t)change->count;
-    assert_true(job->rules.stop_after == 0 || round->failed < job->rules.stop_after);
+    assert_false(round->is_stopped);
     if (w->hosts_max <= 1000)
         check_limits(w, job, change->host);
     w->sent[w->sent_count++] = (struct sent){change->execution, change->serial, change->host, *newest, false, false};
@@ -87,6 +87,7 @@ static void follow_host_run(struct world *w, const struct state_change *change)
         (change->host_phase == HOST_UNKNOWN || (has_ended && run_status_is_failure(change->status)))) {
         round->has_failed[change->host] = 1;
         round->failed++;
+        round->is_stopped |= round->failed == w->jobs[round->job].rules.stop_after;
     }
     for (uint32_t i = 0; i < w->sent_count && w->hosts_max <= 1000; i++) {
         struct sent *sent = &w->sent[i];
@@ -94,6 +95,19 @@ static void follow_host_run(struct world *w, const struct state_change *change)
             continue;
         sent->is_written_off |= has_ended;
         sent->is_cancelled |= !has_ended && change->host_phase != HOST_UNKNOWN;
+    }
+}
+
+/* A report can take an unknown run out of the failed ones. */
+static void follow_report(struct world *w, const struct host_report *item)
+{
+    for (struct round *round = w->rounds; round < w->rounds + w->round_count; round++) {
+        if (!w->jobs[round->job].rules.on_all_hosts || !round->has_failed[item->host] ||
+            id_compare(&round->execution, &item->report.execution) != 0)
+            continue;
+        const struct host_run run = host_run_of(w, &round->execution, item->host);
+        round->has_failed[item->host] = host_status_is_failure(host_run_status(&run));
+        round->failed -= !round->has_failed[item->host];
     }
 }
 
@@ -109,6 +123,7 @@ void world_check(struct world *w)
 {
     struct state_contents contents;
     OK(state_check(w->f->state, tell_problem, NULL, &contents, &failure));
+    READ(w, state_check_invariants(&view, &failure));
     if (w->twin != NULL)
         assert_int_equal(fixture_hash(w->f), fixture_hash(w->twin));
 }
@@ -347,7 +362,10 @@ enum status world_report(struct world *w, uint32_t first, uint32_t count, enum r
         memmove(&w->sent[first], &w->sent[first + count], (w->sent_count - first) * sizeof *w->sent);
     }
     host_report_encode("n1", items, count, &command);
-    return world_apply(w, &command).status;
+    const enum status status = world_apply(w, &command).status;
+    for (uint32_t i = 0; i < count; i++)
+        follow_report(w, &items[i]);
+    return status;
 }
 
 void world_finish_all(struct world *w, enum run_status outcome)

@@ -21,6 +21,7 @@ struct round {
     struct id execution;
     uint64_t job;
     uint32_t failed;
+    bool is_stopped;
     uint16_t *attempts; /* the newest of each host */
     uint8_t *has_failed;
 };

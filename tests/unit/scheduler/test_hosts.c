@@ -494,12 +494,13 @@ static void play(uint64_t seed, const char *twin)
     world_free(w);
 }
 
-/* CHRONOS_TEST_SEEDS sets their number. */
+/* CHRONOS_TEST_SEEDS sets their number, and CHRONOS_TEST_SEED the first. */
 static void random_histories(void **state)
 {
     const int seeds = getenv("CHRONOS_TEST_SEEDS") != NULL ? atoi(getenv("CHRONOS_TEST_SEEDS")) : 6;
+    const int first = getenv("CHRONOS_TEST_SEED") != NULL ? atoi(getenv("CHRONOS_TEST_SEED")) : 1;
     (void)state;
-    for (int seed = 1; seed <= seeds; seed++)
+    for (int seed = first; seed < first + seeds; seed++)
         play((uint64_t)seed, seed == 1 ? "sqlite" : NULL);
 }
 

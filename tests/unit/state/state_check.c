@@ -130,6 +130,9 @@ static enum status check_phase(struct check *c, const struct open_run *run)
     bool is_elsewhere = run->node[0] == '\0' && run->next_attempt_ms != 0; /* it reports by HTTP */
     if (is_elsewhere && (run->phase == PHASE_RUNNING || run->reason == REASON_PING))
         return STATUS_OK;
+    if (run->extras.on_hosts != 0)
+        return run->node[0] == '\0' && run->phase != PHASE_BACKOFF ? STATUS_OK
+                                                                   : BROKEN(c, "a run on hosts has a node or a retry");
     if (on_node && (run->attempt == 0 || run->node[0] == '\0'))
         return BROKEN(c, "an attempt that is under way has no number or node");
     if (run->phase == PHASE_RUNNING && (run->attempt_started_ms == 0 || run->started_ms == 0))
