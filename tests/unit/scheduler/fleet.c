@@ -123,6 +123,7 @@ void world_check(struct world *w)
 {
     struct state_contents contents;
     OK(state_check(w->f->state, tell_problem, NULL, &contents, &failure));
+    w->row_bytes = contents.row_bytes;
     READ(w, state_check_invariants(&view, &failure));
     if (w->twin != NULL)
         assert_int_equal(fixture_hash(w->f), fixture_hash(w->twin));
@@ -212,7 +213,7 @@ struct world *world_new(const char *backend, const char *twin, uint32_t hosts_ma
     w->f = open_fixture(backend);
     w->twin = twin != NULL ? open_fixture(twin) : NULL;
     w->hosts_max = hosts_max;
-    w->sent = calloc(4 * hosts_max + ROUNDS_MAX, sizeof *w->sent);
+    w->sent = calloc(4 * (size_t)hosts_max + ROUNDS_MAX, sizeof *w->sent);
     random_seed(&w->random, 1);
     world_elect(w);
     world_restart_node(w);
@@ -221,7 +222,8 @@ struct world *world_new(const char *backend, const char *twin, uint32_t hosts_ma
 
 void world_free(struct world *w)
 {
-    world_check(w);
+    if (!w->is_too_large_to_check)
+        world_check(w);
     scheduler_free(w->scheduler);
     fixture_close(w->f);
     if (w->twin != NULL)
@@ -357,6 +359,11 @@ enum status world_report(struct world *w, uint32_t first, uint32_t count, enum r
                                                    .exit_code = outcome != RUN_SUCCESS,
                                                    .output_head = {output, strlen(output)},
                                                    .output_bytes = strlen(output)}};
+    for (uint32_t i = 0; i < count && output[0] == '#'; i++) {
+        static char marks[HOST_BATCH_MAX][32];
+        (void)snprintf(marks[i], sizeof marks[i], "%u.%u", (unsigned)items[i].host, (unsigned)items[i].report.attempt);
+        items[i].report.error = (struct bytes){marks[i], strlen(marks[i])};
+    }
     if (kind != REPORT_STARTED) {
         w->sent_count -= count;
         memmove(&w->sent[first], &w->sent[first + count], (w->sent_count - first) * sizeof *w->sent);

@@ -35,6 +35,8 @@ struct world {
     struct round rounds[ROUNDS_MAX];
     uint64_t session, links;
     uint32_t lost_percent; /* of the leader's commands */
+    uint64_t row_bytes;    /* at the newest check */
+    bool is_too_large_to_check;
     struct random random;
 };
 
@@ -58,7 +60,8 @@ struct id world_trigger(struct world *w, uint64_t job, const struct id *failed_o
 enum status world_control(struct world *w, const struct id *execution, enum rollout_action action, uint32_t host);
 void world_cancel(struct world *w, const struct id *execution);
 
-/* Reports on sent[first..first + count) in one command; all but STARTED take them from the list. */
+/* Reports on sent[first..first + count) in one command; all but STARTED take them from the list. An
+ * output that begins with "#" differs for each host and attempt. */
 enum status world_report(struct world *w, uint32_t first, uint32_t count, enum report_kind kind,
                          enum run_status outcome, const char *output);
 void world_finish_all(struct world *w, enum run_status outcome); /* until nothing is sent */
