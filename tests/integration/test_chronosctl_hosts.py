@@ -91,12 +91,17 @@ class HostsTest(CtlCase):
         self.assertEqual([(group["count"], group["output"].split()) for group in run["outputs"]], [(3, [str(n + 1) for n in range(5000)])])
         self.assertIn('no host matches "wbe-07"', self.ctl("host", "run", "web-06,wbe-07", "--", "true", code=NOT_FOUND)[1])
         self.assertIn('no host matches "db-*"', self.err("host", "run", "db-*", "--", "true", code=NOT_FOUND))
+        self.assertIn("more than 100 names", self.err("host", "run", "web-[1-101]", "--", "true", code=USAGE))
         self.assertIn("write --", self.err("host", "run", "web-06", "web-07", "true", code=USAGE))
         self.assertEqual(self.out("job", "list", "-o", "name"), "")
 
+    def test_progress_on_a_terminal(self):
+        shown = self.on_a_terminal("host", "run", "web-07", "--", r"sleep 2.5; printf '\033]0;title\007'")
+        self.assertTrue(shown.endswith(b"\r\x1b[K\x1b[32mweb-07: success\x1b[0m\r\n  \\x1b]0;title\\x07\r\n"), shown)
+
     def test_host_run_sends_no_notification(self):
         with Receiver() as chat:
-            self.assertEqual(self.node.put("/api/v1/notifiers/all", {"webhook": {"url": chat.url}, "group_wait": "0s"}).status, 201)
+            self.assertEqual(self.node.put("/api/v1/notifiers/all", {"webhook": {"url": chat.url}, "group_wait": "1s"}).status, 201)
             self.addCleanup(self.node.delete, "/api/v1/notifiers/all")
             self.out("host", "run", "*", "--", "false", code=RUN_FAILED)
             self.create("later", "false")

@@ -112,7 +112,13 @@ static int wait_until_idle(struct invocation *invocation, const char *name)
         cJSON *host = NULL;
         const int code = host_call(invocation, "GET", "hosts", name, NULL, NULL, &host);
         const int64_t running = member_int(host, "running", 0);
+        const char *status = member_string(host, "status");
+        const bool is_lost = status != NULL && strcmp(status, "lost") == 0;
         cJSON_Delete(host);
+        if (is_lost && running > 0) {
+            complain(NULL, "%s is lost, and its commands may still run; see chronosctl host runs %s", name, name);
+            return EXIT_CODE_REFUSED;
+        }
         if (code != EXIT_CODE_OK || running == 0)
             return code;
         if (pause_ms == 0)

@@ -128,12 +128,16 @@ static void append_advice(struct invocation *invocation, const cJSON *run)
     const cJSON *counts = rollout_counts(run);
     const char *id = member_string(run, "id");
     struct buffer *out = &invocation->out;
-    if (!is_terminal(run) && member_true(counts, "paused"))
-        buffer_appendf(out, "\nTo continue: chronosctl run resume %s\n", id);
-    else if (!is_terminal(run) && member_int(counts, "unknown", 0) > 0)
-        buffer_appendf(out, "\nTo stop waiting for a lost host: chronosctl run give-up %s HOST\n", id);
-    else if (is_terminal(run) && member_int(counts, "failed", 0) + member_int(counts, "unknown", 0) > 0)
-        buffer_appendf(out, "\nTo repeat it where it did not succeed: chronosctl run replay %s --failed-hosts\n", id);
+    const bool is_paused = !is_terminal(run) && member_true(counts, "paused");
+    const bool has_unknown = member_int(counts, "unknown", 0) > 0;
+    const bool has_failed = is_terminal(run) && (has_unknown || member_int(counts, "failed", 0) > 0);
+    buffer_append_string(out, is_paused || has_unknown || has_failed ? "\n" : "");
+    if (is_paused)
+        buffer_appendf(out, "To continue: chronosctl run resume %s\n", id);
+    if (has_unknown)
+        buffer_appendf(out, "To stop waiting for a lost host: chronosctl run give-up %s HOST\n", id);
+    if (has_failed)
+        buffer_appendf(out, "To repeat it on the failed hosts: chronosctl run replay %s --failed-hosts\n", id);
 }
 
 int rollout_describe(struct invocation *invocation, const cJSON *run)
@@ -156,7 +160,7 @@ int rollout_describe(struct invocation *invocation, const cJSON *run)
 /* --- the wait --- */
 
 struct waiting {
-    const struct rollout_wait *wait;
+    const volatile sig_atomic_t *signal_caught;
     int64_t until_ms; /* of the open request */
     bool shows_progress, has_line, has_told_pause;
 };
@@ -168,7 +172,7 @@ static int64_t monotonic_ms(void)
 
 static bool is_interrupted(const struct waiting *waiting)
 {
-    return waiting->wait->is_interrupted != NULL && *waiting->wait->is_interrupted != 0;
+    return waiting->signal_caught != NULL && *waiting->signal_caught != 0;
 }
 
 static bool is_time_to_look(void *arg)
@@ -221,19 +225,11 @@ static void show_progress(struct waiting *waiting, const char *id, const cJSON *
     buffer_deinit(&line);
 }
 
-static bool is_over(const struct waiting *waiting, const cJSON *run)
-{
-    const cJSON *counts = rollout_counts(run);
-    return is_terminal(run) || is_interrupted(waiting) ||
-           (waiting->wait->leaves_unknown && member_int(counts, "unknown", 0) > 0 &&
-            member_int(counts, "pending", 0) + member_int(counts, "running", 0) == 0);
-}
-
-int rollout_wait(struct invocation *invocation, const char *id, const struct rollout_wait *wait, cJSON **ret)
+int rollout_wait(struct invocation *invocation, const char *id, const volatile sig_atomic_t *signal_caught, cJSON **ret)
 {
     const char *terminal = getenv("TERM");
     struct waiting waiting = {
-        .wait = wait,
+        .signal_caught = signal_caught,
         .shows_progress = isatty(STDERR_FILENO) == 1 && terminal != NULL && strcmp(terminal, "dumb") != 0};
     for (int64_t pause_ms = 0;;) {
         cJSON *run = NULL;
@@ -243,7 +239,7 @@ int rollout_wait(struct invocation *invocation, const char *id, const struct rol
         const int code = get_execution(invocation, id, &run);
         if (code != EXIT_CODE_OK)
             return code;
-        if (is_over(&waiting, run)) {
+        if (is_terminal(run) || is_interrupted(&waiting)) {
             *ret = run;
             return EXIT_CODE_OK;
         }

@@ -16,13 +16,10 @@ void rollout_append_counts(const cJSON *counts, struct buffer *out);
 /* For `run get`: the grid, the largest groups of outputs, and the commands that help next. */
 int rollout_describe(struct invocation *invocation, const cJSON *run);
 
-struct rollout_wait {
-    const volatile sig_atomic_t *is_interrupted; /* NULL: not used. Otherwise the wait ends once it is not 0 */
-    bool leaves_unknown;                         /* the wait ends once only lost hosts are left */
-};
-/* Waits for the end of a rollout, and shows its counts meanwhile if standard error is a terminal. *ret is the run at
- * that time; free it with cJSON_Delete. */
-int rollout_wait(struct invocation *invocation, const char *id, const struct rollout_wait *wait, cJSON **ret);
+/* Waits for the end of a rollout, or until *signal_caught (may be NULL) is not 0. Shows the counts meanwhile if
+ * standard error is a terminal. *ret is the run at that time; free it with cJSON_Delete. */
+int rollout_wait(struct invocation *invocation, const char *id, const volatile sig_atomic_t *signal_caught,
+                 cJSON **ret);
 
 /* --- outputs.c --- */
 

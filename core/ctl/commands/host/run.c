@@ -93,6 +93,11 @@ static int add_placement(const struct arguments *arguments, size_t count, cJSON 
     const int code = host_patterns(arguments->operands, count, &patterns);
     if (code != EXIT_CODE_OK)
         return code;
+    if (cJSON_GetArraySize(patterns) > HOST_PATTERNS_MAX) {
+        cJSON_Delete(patterns);
+        return complain_usage("these are more than %d names; use a pattern such as 'web-*', or --tag",
+                              HOST_PATTERNS_MAX);
+    }
     if (!cJSON_AddItemToObject(placement, "hosts", patterns)) {
         cJSON_Delete(patterns);
         return host_no_memory();
@@ -210,7 +215,6 @@ static int show_results(struct invocation *invocation, cJSON *run, cJSON *groups
 /* *ret is the run at its end, or at the signal. */
 static int trigger_and_wait(struct invocation *invocation, const char *name, cJSON **ret)
 {
-    static const struct rollout_wait wait = {.is_interrupted = &caught, .leaves_unknown = true};
     cJSON *run = NULL;
     int code = host_call(invocation, "POST", "jobs", name, "/trigger", NULL, &run);
     if (code == EXIT_CODE_OK && (is_terminal(run) || member_string(run, "id") == NULL)) {
@@ -218,7 +222,7 @@ static int trigger_and_wait(struct invocation *invocation, const char *name, cJS
         return EXIT_CODE_OK;
     }
     if (code == EXIT_CODE_OK)
-        code = rollout_wait(invocation, member_string(run, "id"), &wait, ret);
+        code = rollout_wait(invocation, member_string(run, "id"), &caught, ret);
     cJSON_Delete(run);
     return code;
 }
