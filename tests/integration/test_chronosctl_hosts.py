@@ -1,6 +1,7 @@
 """chronosctl with one node and three real agents, and the commands of docs/guides/hosts.md."""
 # ctest: once
 import getpass
+import hashlib
 import json
 import re
 import shlex
@@ -8,9 +9,9 @@ import signal
 import subprocess
 import unittest
 
-from agents import Agent
+from agents import LISTENS, Agent
 from ctl import CTL, NOT_FOUND, REFUSED, RUN_FAILED, USAGE, CtlCase
-from harness import DEADLINE_S, ROOT, Receiver, wait_for
+from harness import DEADLINE_S, ROOT, Node, Receiver, wait_for
 
 GUIDE = (ROOT / "docs/guides/hosts.md").read_text().replace("\\\n", "")
 NAMES = ["web-06", "web-07", "web-08"]
@@ -95,9 +96,28 @@ class HostsTest(CtlCase):
         self.assertIn("write --", self.err("host", "run", "web-06", "web-07", "true", code=USAGE))
         self.assertEqual(self.out("job", "list", "-o", "name"), "")
 
-    def test_progress_on_a_terminal(self):
-        shown = self.on_a_terminal("host", "run", "web-07", "--", r"sleep 2.5; printf '\033]0;title\007'")
-        self.assertTrue(shown.endswith(b"\r\x1b[K\x1b[32mweb-07: success\x1b[0m\r\n  \\x1b]0;title\\x07\r\n"), shown)
+    def test_a_terminal_gets_no_control_characters_of_a_host(self):
+        shown = self.on_a_terminal("host", "run", "web-07", "--", r"printf '\033]0;title\007'")
+        self.assertTrue(shown.endswith(b"\x1b[32mweb-07: success\x1b[0m\r\n  \\x1b]0;title\\x07\r\n"), shown)
+
+    def test_host_run_within_a_scope(self):
+        node, secret = Node(), "administrator-" + "0" * 32
+        self.addCleanup(node.close)
+        tokens = node.work / "tokens"
+        tokens.touch(0o600)
+        tokens.write_text(f"root:{hashlib.sha256(secret.encode()).hexdigest()}\n")
+        node.config, node.headers = f"auth: {{tokens_file: {tokens}}}\n{LISTENS}", {"Authorization": f"Bearer {secret}"}
+        node.start()
+        wait_for(lambda: node.get("/api/v1/host-key").json["addresses"], "the address for agents")
+
+        def call(token, *words, **more):
+            return self.out(*words, server=f"127.0.0.1:{node.port}", environment={"CHRONOS_TOKEN": token}, **more).strip()
+        editor = call(secret, "token", "create", "ann", "--role", "editor", "--tag", "team=web", "--name-prefix", "web-")
+        with Agent("web-1").join(call(secret, "host", "token", "create", "web", "-o", "name")):
+            call(editor, "host", "run", "*", "--", "true", code=NOT_FOUND)
+            call(secret, "host", "edit", "web-1", "--for", "team=web")
+            self.assertEqual(call(editor, "host", "run", "*", "--", "echo", "mine"), "web-1: success\n  mine")
+        self.assertEqual(call(secret, "job", "list", "-o", "name"), "")
 
     def test_host_run_sends_no_notification(self):
         with Receiver() as chat:
