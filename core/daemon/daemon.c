@@ -878,7 +878,7 @@ static enum status start(struct node *node, struct error *err)
     cluster_attach_passed(node->cluster, api_passed, node->api);
     shutdown_handover_init(&node->handover, &node->loop, node->cluster);
     status = cluster_start(node->cluster, err);
-    if (status == STATUS_OK && !service_start(&node->service, &node->loop, node->cluster))
+    if (status == STATUS_OK && !service_start(&node->service, &node->loop, node->cluster, node->hub))
         status = error_set(err, STATUS_INTERNAL, "make the timer of the service manager's watchdog");
     if (status == STATUS_OK && !zone_watch_start(&node->zone_watch, &node->loop, node->cluster, node->scheduler))
         status = error_set(err, STATUS_INTERNAL, "make the timer that checks time zones");

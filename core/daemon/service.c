@@ -121,7 +121,8 @@ static void look_whether_ready(struct service *service)
 {
     struct cluster_status status;
     cluster_status_get(service->cluster, &status);
-    if (!status.is_ready && uv_now(service->timer.loop) - service->started_ms < SERVICE_READY_WAIT_MS)
+    bool is_ready = status.is_ready && !hub_is_starting(service->hub);
+    if (!is_ready && uv_now(service->timer.loop) - service->started_ms < SERVICE_READY_WAIT_MS)
         return;
     tell_all(service, true);
     if (service->is_ready)
@@ -137,9 +138,9 @@ static void on_timer(uv_timer_t *timer)
         look_whether_ready(service);
 }
 
-bool service_start(struct service *service, uv_loop_t *loop, struct cluster *cluster)
+bool service_start(struct service *service, uv_loop_t *loop, struct cluster *cluster, const struct hub *hub)
 {
-    *service = (struct service){.fd = -1, .cluster = cluster, .watchdog_ms = read_watchdog_ms()};
+    *service = (struct service){.fd = -1, .cluster = cluster, .hub = hub, .watchdog_ms = read_watchdog_ms()};
     open_socket(service);
     uv_update_time(loop);
     service->started_ms = uv_now(loop);

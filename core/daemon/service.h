@@ -9,6 +9,7 @@
 #include <uv.h>
 
 #include "cluster/cluster.h"
+#include "hub/hub.h"
 
 enum {
     SERVICE_READY_LOOK_MS = 20, /* interval between checks whether the node is ready */
@@ -25,13 +26,14 @@ struct service {
     uint64_t watchdog_ms; /* 0: no watchdog */
     uint64_t started_ms;
     struct cluster *cluster;
+    const struct hub *hub;
     uv_timer_t timer;
     bool is_ready, is_stopping;
 };
 
 /* Reports READY when the node is ready, or after SERVICE_READY_WAIT_MS; then feeds the watchdog while the loop runs.
  * Logs and ignores an invalid address. False: no timer. */
-must_use bool service_start(struct service *service, uv_loop_t *loop, struct cluster *cluster);
+must_use bool service_start(struct service *service, uv_loop_t *loop, struct cluster *cluster, const struct hub *hub);
 /* Reports that the node stops, which may take server.shutdown_timeout, even if the manager's own limit is shorter. */
 void service_stopping(struct service *service);
 void service_close(struct service *service); /* call it once, and only after service_start */

@@ -13,12 +13,17 @@
 #include "hub/hub_internal.h"
 #include "hub/listen.h"
 
-enum { STALL_MS = 2000 };
+enum { STALL_MS = 2000, STARTING_MAX_MS = 2000 };
 static const char work_name[] = "agents";
+
+static int64_t read_clock(const struct hub *hub)
+{
+    return (int64_t)(hub->config.clock->monotonic_ns(hub->config.clock->arg) / 1000000);
+}
 
 static void update_now(struct hub *hub)
 {
-    hub->now_ms = (int64_t)(hub->config.clock->monotonic_ns(hub->config.clock->arg) / 1000000);
+    hub->now_ms = read_clock(hub);
 }
 
 uint64_t hub_session(const struct hub *hub)
@@ -188,6 +193,8 @@ static void on_lead(void *arg, bool leading)
 {
     struct hub *hub = arg;
     hub->runner.lead(hub->runner.arg, leading);
+    if (leading && hub->first_led_ms == 0)
+        hub->first_led_ms = read_clock(hub);
     hub_keys_changed(hub);
 }
 
@@ -356,6 +363,12 @@ void hub_free(struct hub *hub)
 
 /* --- for the API --- */
 
+bool hub_is_starting(const struct hub *hub)
+{
+    return hub != NULL && hub->config.address != NULL && !hub->is_published &&
+           read_clock(hub) - hub->first_led_ms < STARTING_MAX_MS;
+}
+
 void hub_stats_get(const struct hub *hub, struct hub_stats *ret)
 {
     *ret = hub->stats;
@@ -370,6 +383,6 @@ bool hub_host_load(const struct hub *hub, uint64_t serial, struct hub_load *ret)
     const struct agent *agent = map_get(&hub->by_serial, &(uint32_t){(uint32_t)serial}, sizeof(uint32_t));
     if (agent == NULL || agent->stage != AGENT_SERVED)
         return false;
-    *ret = (struct hub_load){agent->beat.load_thousandths, agent->beat.running, hub->now_ms - agent->heard_ms};
+    *ret = (struct hub_load){agent->beat.load_thousandths, agent->beat.running, read_clock(hub) - agent->heard_ms};
     return true;
 }

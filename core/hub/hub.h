@@ -13,6 +13,10 @@ struct hub;
  * listens creates the key by itself. */
 must_use enum status hub_key_command(struct hub *hub, bool rotates, struct buffer *out, struct error *err);
 
+/* The node has agents.address, and the state still lacks that or the cluster key, so a token would be refused or
+ * incomplete. True for at most two seconds after the first leader. Accepts NULL. */
+bool hub_is_starting(const struct hub *hub);
+
 /* Where agents reach the nodes, with commas; "": no node has agents.address. */
 void hub_addresses(const struct hub *hub, char out[LINK_ADDRESSES_SIZE]);
 

@@ -123,6 +123,8 @@ struct hub {
     /* setup.c */
     struct hub_place setup; /* in its lane: the state may lack something */
     bool is_setup_stale, has_complained;
+    bool is_published;                      /* the state has had the key and the addresses of this node */
+    int64_t first_led_ms;                   /* 0: no leader yet */
     int64_t context_version;                /* of the key that the acceptor has; 0: none */
     char own_addresses[HOST_ADDRESSES_MAX]; /* with commas */
     struct link_welcome welcome;

@@ -170,6 +170,15 @@ static enum status read_addresses(struct state_view *view, const char *node, cha
     return state_walk_node_addresses(view, add_addresses, &(struct address_walk){node, out, LINK_ADDRESSES_SIZE}, err);
 }
 
+static bool has_all(const char *list, const char *wanted)
+{
+    char word[HOST_ADDRESSES_MAX];
+    while (link_list_next(&wanted, word, sizeof word))
+        if (!link_list_has(list, word))
+            return false;
+    return true;
+}
+
 static void encode_addresses(struct hub *hub, struct buffer *out)
 {
     char stored[LINK_ADDRESSES_SIZE], texts[sizeof hub->own_addresses];
@@ -219,6 +228,7 @@ void setup_read(struct hub *hub)
     hub->welcome_version += memcmp(welcome.pin, old->pin, sizeof old->pin) != 0 ||
                             strcmp(welcome.addresses, old->addresses) != 0 ||
                             strcmp(welcome.removed, old->removed) != 0;
+    hub->is_published |= status == STATUS_OK && has_all(welcome.addresses, hub->own_addresses);
     *old = welcome;
     hub->is_setup_stale = false;
     hub->lanes[LANE_SETUP].retry_ms = 0;

@@ -107,7 +107,7 @@ static void host_init(struct swarm_host *host, uint32_t index)
     if (link_keypair_from_seed(seed, &host->key, &err) != STATUS_OK ||
         (index == 0 ? link_context_new_client(&host->key, has_token ? swarm.token.pin : NULL, &host->context, &err)
                     : link_context_new_sibling(hosts[0].context, &host->key, &host->context, &err)) != STATUS_OK ||
-        heap_set(&swarm.timers, &host->timer, index) != STATUS_OK)
+        heap_set(&swarm.calls, &host->timer, index) != STATUS_OK)
         fail(err.message);
 }
 
@@ -181,14 +181,21 @@ static bool print_counts(void)
     return false;
 }
 
+/* Returns the time until the next one is due. */
+static int64_t run_due(struct heap *heap, uint32_t max)
+{
+    struct heap_node *next;
+    for (; (next = heap_peek(heap)) != NULL && max > 0 && next->key <= swarm_now_ms(); max--)
+        swarm_host_timer(&swarm, (struct swarm_host *)next);
+    return next != NULL ? next->key - swarm_now_ms() : LINK_BEAT_MS;
+}
+
 static bool turn(void)
 {
     struct epoll_event events[1024];
-    struct heap_node *next;
-    for (int i = 0; i < CALLS_AT_ONCE && (next = heap_peek(&swarm.timers)) != NULL && next->key <= swarm_now_ms(); i++)
-        swarm_host_timer(&swarm, (struct swarm_host *)next);
-    next = heap_peek(&swarm.timers);
-    int64_t wait_ms = next != NULL ? next->key - swarm_now_ms() : LINK_BEAT_MS;
+    (void)run_due(&swarm.timers, host_count);
+    int64_t call_ms = run_due(&swarm.calls, CALLS_AT_ONCE), timer_ms = run_due(&swarm.timers, 0);
+    int64_t wait_ms = call_ms < timer_ms ? call_ms : timer_ms;
     if (print_counts() && wait_ms > PRINT_EVERY_MS)
         wait_ms = PRINT_EVERY_MS;
     (void)fflush(stdout);
@@ -209,6 +216,7 @@ int main(int argc, char **argv)
         (void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){limit.rlim_max, limit.rlim_max});
     random_seed_system(&swarm.random);
     heap_init(&swarm.timers);
+    heap_init(&swarm.calls);
     swarm.epoll_fd = epoll_create1(0);
     /* Fails for a file such as /dev/null; then only a signal ends the program. */
     (void)epoll_ctl(swarm.epoll_fd, EPOLL_CTL_ADD, STDIN_FILENO, &(struct epoll_event){.events = EPOLLIN});
@@ -221,6 +229,7 @@ int main(int argc, char **argv)
     for (uint32_t i = 0; i < host_count; i++)
         host_deinit(&hosts[i]);
     heap_deinit(&swarm.timers);
+    heap_deinit(&swarm.calls);
     free(hosts);
     return 0;
 }

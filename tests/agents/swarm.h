@@ -33,7 +33,8 @@ struct swarm {
     bool holds, is_verbose, calls_once, is_deaf;
     enum link_type flood; /* LINK_UNKNOWN: none */
     int epoll_fd;
-    struct heap timers;
+    struct heap timers; /* of hosts with a connection; they come first, so that a burst of calls delays no beat */
+    struct heap calls;
     struct random random;
     struct swarm_counts {
         uint64_t up, links, resumed, assigned, acknowledged, cancelled, refused, closed, flooded;

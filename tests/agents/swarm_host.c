@@ -18,7 +18,7 @@ enum { RETRY_MS = 100, RETRY_DOUBLINGS = 5, FLOOD_AT_ONCE = 200 };
 
 static void wake_in(struct swarm *swarm, struct swarm_host *host, int64_t ms)
 {
-    if (heap_set(&swarm->timers, &host->timer, swarm_now_ms() + ms) != STATUS_OK)
+    if (heap_set(host->fd >= 0 ? &swarm->timers : &swarm->calls, &host->timer, swarm_now_ms() + ms) != STATUS_OK)
         abort();
 }
 
@@ -40,6 +40,7 @@ static struct held_attempt *find(const struct swarm_host *host, const struct lin
 
 void swarm_host_close(struct swarm *swarm, struct swarm_host *host)
 {
+    heap_remove(host->fd >= 0 ? &swarm->timers : &swarm->calls, &host->timer);
     if (host->fd >= 0)
         (void)close(host->fd);
     if (host->is_up) {
@@ -57,9 +58,7 @@ void swarm_host_close(struct swarm *swarm, struct swarm_host *host)
     buffer_clear(&host->plain);
     buffer_clear(&host->wire);
     uint64_t span_ms = (uint64_t)RETRY_MS << (host->failures < RETRY_DOUBLINGS ? host->failures++ : RETRY_DOUBLINGS);
-    if (swarm->calls_once)
-        heap_remove(&swarm->timers, &host->timer);
-    else
+    if (!swarm->calls_once)
         wake_in(swarm, host, (int64_t)random_below(&swarm->random, span_ms));
 }
 
@@ -329,6 +328,7 @@ static bool call(struct swarm *swarm, struct swarm_host *host)
     struct error err;
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = host};
     socklen_t size = choose_address(swarm, host, &name);
+    heap_remove(&swarm->calls, &host->timer);
     host->is_writing = false;
     host->fd = socket(name.ss_family, SOCK_STREAM | SOCK_NONBLOCK, 0);
     (void)setsockopt(host->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);

@@ -2,6 +2,7 @@
 """The node's side of the links to agents, against chronos-swarm: a host that lies gains nothing."""
 import json
 import re
+import signal
 import socket
 import subprocess
 import tempfile
@@ -16,11 +17,9 @@ LISTENS = 'agents: {address: "127.0.0.1:0"}\n'
 
 
 def token(node, name, **fields):
-    def create():
-        answer = node.post("/api/v1/host-tokens", {"name": name, "names": f"{name}-*", "uses": 100, **fields})
-        assert answer.status in (201, 503), answer  # 503: the cluster is still making its key
-        return answer.json.get("token")
-    return wait_for(create, "a token")
+    answer = node.post("/api/v1/host-tokens", {"name": name, "names": f"{name}-*", "uses": 100, **fields})
+    assert answer.status == 201, answer
+    return answer.json["token"]
 
 
 def host(node, name):
@@ -176,6 +175,26 @@ class Keys(TestCase):
                 keys.write_text("22" * 32)
                 node.start()
                 wait_for(lambda: "cannot open the cluster key" in node.log(), "the node to miss the sealing key")
+
+    def test_a_backup_with_the_newer_sealing_key_lets_agents_in_on_a_new_machine(self):
+        with tempfile.TemporaryDirectory() as folder:
+            keys = Path(folder) / "keys"
+            keys.write_text("11" * 32)
+            config = LISTENS + f"secrets: {{key_file: {keys}}}\n"
+            with Node(config=config) as old:
+                word = token(old, "kept")
+                with Swarm(word, prefix="kept-") as swarm:
+                    swarm.reach(up=1)
+                before = log_index(old)
+                keys.write_text("22" * 32 + "\n" + "11" * 32)
+                old.process.send_signal(signal.SIGHUP)
+                wait_for(lambda: old.metric("chronos_raft_applied_index") > before, "the key to be sealed again")
+                keys.write_text("22" * 32)
+                new = Node(config=config)
+                new.arguments = ["--restore-snapshot", old.post("/api/v1/cluster/snapshots").json["file"]]
+                with new, Swarm(word, prefix="kept-", joined=True, address=agents_address(new)) as swarm:
+                    swarm.reach(up=1)
+                    self.assertEqual(new.ended(run_on(new, "kept", "kept-1"))["status"], "success")
 
 
 class Failover(TestCase):
