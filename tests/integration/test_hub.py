@@ -7,6 +7,7 @@ import socket
 import subprocess
 import tempfile
 import unittest
+from contextlib import ExitStack
 from pathlib import Path
 
 from harness import Node, TestCase, wait_for
@@ -62,10 +63,10 @@ class OneNode(TestCase):
         self.assertEqual(refusal(word, prefix="db-"), "name")
         with Swarm(word, prefix="few-") as swarm:
             swarm.reach(up=1)
-            before = log_index(self.node)
+            proposed = self.node.log().count("hosts join")
             self.assertEqual(refusal(word, prefix="few-x"), "token")
             self.assertEqual(refusal(token(self.node, "thief", names="*"), prefix="few-", key="other"), "name")
-            self.assertEqual(log_index(self.node), before + 1)  # the second token
+            self.assertEqual(self.node.log().count("hosts join"), proposed)
 
     def test_the_key_names_the_host_and_is_bound_to_its_machine(self):
         word = token(self.node, "id")
@@ -112,15 +113,18 @@ class OneNode(TestCase):
             self.assertEqual(swarm.reach(up=1).counts["assigned"], 0)
 
     def test_floods_reach_neither_the_log_nor_other_hosts(self):
-        with Swarm(token(self.node, "flood", tags={"role": "web"}), prefix="flood-") as liar, \
-                Swarm(token(self.node, "calm"), prefix="calm-") as calm:
-            liar.reach(up=1), calm.reach(up=1)
+        word = token(self.node, "flood", tags={"role": "web"})
+        with ExitStack() as stack:
+            calm = stack.enter_context(Swarm(token(self.node, "calm"), prefix="calm-")).reach(up=1)
+            liars = {kind: stack.enter_context(Swarm(word, prefix=f"flood-{kind}")).reach(up=1) for kind in ("beats", "reports", "facts")}
             before, lines = log_index(self.node), self.node.log().count("\n")
-            for kind in ("beats", "reports", "facts"):
+            for kind, liar in liars.items():
                 liar.order(f"flood {kind}")
-                liar.reach(flooded=liar.counts["flooded"] + 2000)
-                self.assertEqual(self.node.ended(run_on(self.node, f"calm-{kind}", "calm-1"))["status"], "success")
-            self.assertEqual(host(self.node, "flood-1")["tags"], {"role": "web"})
+                liar.reach(flooded=5000)
+            wait_for(lambda: host(self.node, "flood-facts1")["system"].startswith("role=db"), "the facts to arrive")
+            self.assertEqual(self.node.ended(run_on(self.node, "calm", "calm-1"))["status"], "success")
+            self.assertEqual(host(self.node, "flood-facts1")["tags"], {"role": "web"})
+            self.assertEqual(calm.counts["closed"], 0)
             self.assertLess(log_index(self.node) - before, 100)
             self.assertLess(self.node.log().count("\n") - lines, 20)
 
