@@ -194,6 +194,25 @@ class RolloutTest(TestCase):
         self.assertEqual((run["status"] == "success", run["reason"]), (False, "no_host"))
 
 
+class LossTest(TestCase):
+    def test_a_lost_host_keeps_its_place_until_it_is_given_up(self):
+        with Node(config=LISTENS) as node, Fleet(node) as fleet:
+            fleet.add(*WEB[:2])
+            fleet.job("lost", rollout={"at_once": 1})
+            fleet.hold("lost")
+            run = node.trigger("lost")["id"]
+            (host,) = fleet.await_starts("lost", 1)
+            fleet.agents[host].kill9()
+            wait_for(lambda: fleet.results(run)[host][0] == "unknown", "the loss of the host", 90)
+            self.assertEqual((node.get("/api/v1/attention").json["lost_hosts"][0]["hosts"], fleet.started("lost")), ([host], [host]))
+            fleet.release("lost")
+            self.assertEqual(node.post(f"/api/v1/runs/{run}/hosts/{host}/give-up").status, 200)
+            self.assertIn(f"1 of 2 hosts failed: {host}", node.ended(run)["error"])
+            fleet.agents[host].start()
+            wait_for(lambda: fleet.results(run)[host][0] == "success", "the late result")
+            self.assertEqual(sorted(fleet.started("lost")), WEB[:2])
+
+
 class FailoverTest(TestCase):
     def test_a_new_leader_continues_a_rollout(self):
         cluster = Cluster()

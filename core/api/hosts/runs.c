@@ -104,7 +104,7 @@ static enum status write_list(struct host_query *query, struct state_view *view,
     struct reader cursor = reader_of(query->page.cursor, query->page.cursor_size);
     const uint32_t from = query->page.cursor_size > 0 ? take_u32(&cursor) : 0;
     char name[HOST_NAME_TEXT_SIZE];
-    uint8_t next[4];
+    uint8_t next[4] = {0};
     uint32_t at = 0;
     struct host_run run;
     if (query->is_csv) {
@@ -225,9 +225,15 @@ static enum status write_group(const struct host_query *query, struct state_view
     json_member_int(w, "count", span->count);
     json_member_string(w, "status", run_status_name((enum run_status)group.status));
     json_key(w, "exit_code");
-    group.exit_code >= 0 ? json_int(w, group.exit_code) : json_null(w);
+    if (group.exit_code >= 0)
+        json_int(w, group.exit_code);
+    else
+        json_null(w);
     json_key(w, "error");
-    group.error.size > 0 ? json_string_bytes(w, group.error.data, group.error.size) : json_null(w);
+    if (group.error.size > 0)
+        json_string_bytes(w, group.error.data, group.error.size);
+    else
+        json_null(w);
     buffer_init(&text, API_ANSWER_MAX);
     output_group_text(&group, &text);
     json_key(w, "output");
