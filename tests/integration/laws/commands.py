@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from harness import instant
 
+HOSTS = ("host-1", "host-2")
 SCRIPT = """
 say() { echo "$1 $key $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $CHRONOS_SCHEDULED_TIME $CHRONOS_NODE_ID ${CHRONOS_FENCING_NUMBER:-0}" >>journal; }
 result=success fault=
@@ -75,14 +76,14 @@ class Commands:
             word, job, execution, attempt, time, node, fencing = line.split()
             if word == "start":
                 found.append(Attempt(job, execution, instant(time), node, number, int(fencing)))
-                newest[execution, attempt] = found[-1]
+                newest[execution, attempt, node] = found[-1]
             elif word == "held":
-                newest[execution, attempt].was_held = True
+                newest[execution, attempt, node].was_held = True
             else:
-                newest[execution, attempt].end, newest[execution, attempt].result = number, word
+                newest[execution, attempt, node].end, newest[execution, attempt, node].result = number, word
         return [attempt for attempt in found if key in (None, attempt.key)]
 
     def waiting(self):
         """The executions whose newest attempt waits at a gate."""
-        newest = {attempt.execution: attempt for attempt in self.attempts()}
+        newest = {(attempt.execution, attempt.node in HOSTS and attempt.node): attempt for attempt in self.attempts()}
         return {a.execution for a in newest.values() if a.was_held and not a.result and a.key in self.gates}

@@ -3,6 +3,8 @@ from harness import rfc3339
 
 RECENT_TICKS = 4  # older ones were asked for after earlier steps
 
+from laws.results import has_attempts
+
 
 def check_explain(world):
     started = {(attempt.key, attempt.time) for attempt in world.commands.attempts() if attempt.execution in world.runs}
@@ -22,7 +24,7 @@ def was_due(world, tick, job):
 def is_true(world, tick, job, answer, has_started):
     runs = [run for run in world.runs.values() if (run["key"], run["time"]) == (job.key, tick.time)]
     if has_started or answer["result"] == "ran":
-        return answer["result"] == "ran" and (has_started or any(run["attempts"] for run in runs))  # it can be killed before its first line
+        return answer["result"] == "ran" and (has_started or any(has_attempts(run) for run in runs))  # it can be killed before its first line
     if answer["result"] in ("unknown", "future") or not answer["detail"]:
         return False
     if runs:

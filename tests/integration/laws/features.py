@@ -3,15 +3,18 @@
 To add a field, add a function with @feature here. It yields a text for each sign that the field had no effect in this step."""
 import itertools
 from dataclasses import dataclass
+from fnmatch import fnmatch
 from typing import Callable
 
 from harness import rfc3339
 
 from laws.clock import HOUR_S, MONDAY
-from laws.results import FAILED, counts_for_health, result_of, rounds_of
+from laws.commands import HOSTS
+from laws.results import FAILED, counts_for_health, has_attempts, result_of, rounds_of
 from laws.world import ONCE, SCHEDULES
 
 AUTOMATIC = ("schedule", "catchup", "dependency")
+ALL_HOSTS = {"hosts": ["host-*"], "all": True}
 
 
 @dataclass
@@ -35,6 +38,8 @@ def draw_fields(random, keys):
     fields = {name: one.draw(random, keys) for name, one in FEATURES.items() if random.random() < one.chance}
     if fields.get("depends_on") and random.random() < 0.9:
         fields.pop("schedule", None)
+    if "rollout" in fields and random.random() < 0.9:
+        fields["placement"] = ALL_HOSTS
     return {name: value for name, value in fields.items() if value}
 
 
@@ -84,18 +89,34 @@ def each_due_time_has_a_run(world, job, _):
             yield f"it has {'a' if has_run else 'no'} run for {rfc3339(tick.time)}"
 
 
-@feature("placement", 0.2, "all")
-def each_node_runs_it(world, job, _):
-    for time, attempts in itertools.groupby(sorted(fresh_attempts(world, job, AUTOMATIC + ("manual",)), key=lambda a: a.time), lambda a: a.time):
-        nodes = {attempt.node for attempt in attempts}
-        if len(nodes) < len(world.cluster.nodes) and not world.is_disturbed and not any(t.was_outage and t.step == world.step for t in world.ticks):
-            yield f"only {sorted(nodes)} ran it for {rfc3339(time)}"
+@feature("placement", 0.35, "all", "all", "all", ALL_HOSTS, {"hosts": ["host-*"]}, {"hosts": [HOSTS[0]]})
+def it_runs_where_it_is_placed(world, job, placement):
+    places = {node.name for node in world.cluster.nodes} if placement == "all" else {host for host in HOSTS if fnmatch(host, placement["hosts"][0])}
+    is_calm = not world.is_disturbed and not any(t.was_outage and t.step == world.step for t in world.ticks)
+    for time, group in itertools.groupby(sorted(fresh_attempts(world, job, AUTOMATIC + ("manual",)), key=lambda a: a.time), lambda a: a.time):
+        attempts = list(group)
+        used = {attempt.node for attempt in attempts}
+        is_stopped = any(world.runs[attempt.execution].get("hosts", {}).get("stopped") for attempt in attempts)
+        if used - places or (job.is_on_all and is_calm and not is_stopped and used != places):
+            yield f"{sorted(used)} ran it for {rfc3339(time)}"
+
+
+@feature("rollout", 0.12, {"at_once": 1}, {"at_once": "50%", "stop_after": 1}, {"first": 1})
+def hosts_take_turns(world, job, rollout):
+    attempts = fresh_attempts(world, job)
+    for a, b in overlaps(attempts):
+        if "at_once" in rollout or a.execution == b.execution:
+            yield f"{a.node} and {b.node} ran it at the same time"
+    for a, b in itertools.permutations(attempts, 2):
+        is_last = not any(later.start > a.start and (later.execution, later.node) == (a.execution, a.node) for later in attempts)
+        if rollout.keys() & {"stop_after", "first"} and a.execution == b.execution and a.result == "failed" and is_last and a.end < b.start:
+            yield f"{b.node} started {b.execution} after it had failed on {a.node}"
 
 
 @feature("concurrency", 0.5, "forbid", "allow", "replace", "queue", "queue_all")
 def runs_keep_apart(world, job, policy):
     for a, b in overlaps(fresh_attempts(world, job)):
-        if policy != "allow" and (a.node == b.node or job.fields.get("placement") != "all"):
+        if policy != "allow" and (a.node == b.node or not job.is_on_all):
             yield f"{a.execution} and {b.execution} ran at the same time"
     for run in world.fresh(job.key):
         if run["reason"] == "overlap" and policy in ("allow", "replace", "queue_all"):
@@ -106,7 +127,8 @@ def runs_keep_apart(world, job, policy):
 def failures_are_retried(world, job, policy):
     attempts = fresh_attempts(world, job)
     for run in world.fresh(job.key):
-        count = sum(attempt.execution == run["id"] and attempt.result == "failed" for attempt in attempts)
+        failed = [attempt.node if "hosts" in run else None for attempt in attempts if attempt.execution == run["id"] and attempt.result == "failed"]
+        count = max(map(failed.count, failed), default=0)
         if run["status"] == "failed" and run["trigger"] != "replay" and count != policy["max_attempts"] and not world.is_disturbed:
             yield f"{run['id']} failed after {count} attempts"
 
@@ -115,9 +137,10 @@ def failures_are_retried(world, job, policy):
 def holders_keep_apart(world, job, locks):
     sharing = [other for other in world.unedited() if set(locks) & set(other.fields.get("locks", ()))]
     for a, b in overlaps([attempt for other in sharing for attempt in fresh_attempts(world, other, AUTOMATIC + ("manual", "backfill"))]):
-        yield f"{a.execution} of {a.key} and {b.execution} of {b.key} ran at the same time"
+        if a.execution != b.execution:  # the hosts of one run hold the lock together
+            yield f"{a.execution} of {a.key} and {b.execution} of {b.key} ran at the same time"
     for attempt in fresh_attempts(world, job, AUTOMATIC + ("manual", "backfill")):
-        earlier = [other.fencing_number for other in world.commands.attempts() if other.end < attempt.start]
+        earlier = [other.fencing_number for other in world.commands.attempts() if other.end < attempt.start and (other.execution != attempt.execution or other.node not in HOSTS)]
         if attempt.fencing_number <= max(earlier, default=0):
             yield f"{attempt.execution} has the fencing number {attempt.fencing_number}, after {max(earlier, default=0)}"
 
@@ -140,7 +163,7 @@ def check_tagged(job):
 
 @feature("max_runs", 0.08, 1, 2)
 def runs_are_limited(world, job, limit):
-    runs = [run for run in world.history(job.key) if run["step"] > job.changed_step and run["attempts"]]
+    runs = [run for run in world.history(job.key) if run["step"] > job.changed_step and has_attempts(run)]
     times = {run["time"] for run in runs if run["trigger"] in ("schedule", "catchup") or (run["trigger"] == "dependency" and "schedule" not in job.fields)}
     if len(times) > limit:
         yield f"it ran for {len(times)} times"

@@ -30,6 +30,9 @@ def check_health(world):
 
 def history_is_true(world):
     last = {attempt.execution: attempt for attempt in world.commands.attempts()}
+    for attempt in {(attempt.execution, attempt.node): attempt for attempt in world.commands.attempts()}.values():
+        if attempt.result == "failed" and "hosts" in world.runs.get(attempt.execution, ()):
+            last[attempt.execution] = attempt  # one host that fails gives the result of all
     for run in world.runs.values():
         did = last[run["id"]].result or "start" if run["id"] in last else "nothing"
         if did not in {"success": ("success",), "failed": ("failed",), "skipped": ("nothing", "failed", "start")}.get(run["status"], (did,)):

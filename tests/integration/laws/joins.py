@@ -3,7 +3,7 @@
 World.settle() finds runs that wait for ever. Rounds that nothing disturbs must be right at once."""
 from harness import rfc3339
 
-from laws.results import meets, result_of
+from laws.results import has_attempts, meets, result_of
 
 
 def check_joins(world):
@@ -44,7 +44,7 @@ def follows_each_round(world, job):
         is_stopped = len(ends) == len(job.parents) and all(job.parents[key] == "success" and result_of(runs) == "failed" for key, runs in ends.items() if key not in met)
         if is_wanted and not ran_after(world, job, own, [run for key in met for run in ends[key]]):
             yield f"{job.name} did not run after {met} for {rfc3339(time)}"
-        elif not is_wanted and any(run["attempts"] for run in own):
+        elif not is_wanted and any(has_attempts(run) for run in own):
             yield f"{job.name} ran for {rfc3339(time)}, although its parents did not end as it asks"
         elif not is_wanted and is_stopped and not any(run["reason"] == "parent" for run in own) and not is_repetition(world, ends):
             yield f"{job.name} has no skipped run for {rfc3339(time)}, although a parent failed"

@@ -12,6 +12,7 @@ from laws.clock import HOUR_S, MINUTE_S
 from laws.features import FEATURES, draw_fields
 from laws.files import attempt, export
 from laws.pictures import picture
+from laws.results import has_attempts
 from laws.stage import MISFIRE_S, Refused
 from laws.world import DUE_MINUTES, Job, Violation
 
@@ -270,7 +271,7 @@ def cancel(world):
 
 @operation(3, 1, a_job(back=(1, 1, 1, 2, 3)))
 def replay(world, job, back):
-    runs = sorted((run for run in world.history(job.key) if run["attempts"]), key=lambda run: run["time"])
+    runs = sorted((run for run in world.history(job.key) if has_attempts(run)), key=lambda run: run["time"])
     if len(runs) < back or "ping" in job.fields:
         raise NothingToDo
     repetition = unless_refused((409, 422), world, "POST", f"/executions/{runs[-back]['id']}/replay")

@@ -5,6 +5,11 @@ FAILED = ("failed", "timeout", "lost")
 WEIGHTS = ("failed", "cancelled", "success", "skipped")  # the heaviest first
 
 
+def has_attempts(run):
+    """A run on all hosts lists none."""
+    return bool(run["attempts"] or ("hosts" in run and run["started_at"]))
+
+
 def result_of(runs):
     return min(("failed" if run["status"] in FAILED else run["status"] for run in runs), key=WEIGHTS.index)
 

@@ -3,9 +3,12 @@ import copy
 import json
 from dataclasses import dataclass, field
 
-from harness import ENDED, Node, instant, rfc3339
+from agents import LISTENS, Agent, token
+from harness import ENDED, Node, instant, rfc3339, wait_for
+from members import free_port
 
 from laws.clock import HOUR_S, MINUTE_S, MONDAY
+from laws.commands import HOSTS
 from laws.stage import Stage, await_feature_level
 
 DUE_MINUTES = (0, 10, 30)  # all schedules keep to these minutes of each hour
@@ -47,6 +50,12 @@ class Job:
     def parents(self):
         """Maps keys to the value of `on`."""
         return self.fields.get("depends_on") or {}
+
+    @property
+    def is_on_all(self):
+        """Whether each node, or each host, runs it."""
+        placement = self.fields.get("placement")
+        return placement == "all" or (isinstance(placement, dict) and placement.get("all", False))
 
     @property
     def is_join(self):
@@ -92,8 +101,10 @@ class World(Stage):
         self.calm_hour = None  # the ticks of the second undisturbed hour, if this step had one
         self.memory = {}  # for laws that compare with an earlier step
         self.inbox.refuses = lambda notice: notice.notifier in self.down
-        self.spare = Node(environment=dict(self.environment))  # an empty cluster for imports
+        self.spare = Node(LISTENS, environment=dict(self.environment))  # an empty cluster for imports
         self.cleanup.callback(self.spare.close)
+        for node in self.cluster.nodes:
+            node.config += f'agents: {{address: "{node.host}:{free_port(node.host)}"}}\n'
 
     def start(self):
         self.spare.start()
@@ -101,6 +112,11 @@ class World(Stage):
         await_feature_level(self.spare)
         for calendar in self.calendars():
             self.api("PUT", f"/calendars/{calendar.pop('name')}", calendar)
+        wait_for(lambda: self.get("/host-key")["digest"] and len(self.get("/host-key")["addresses"]) == len(self.cluster.nodes), "the nodes to listen")
+        for name in HOSTS:
+            self.cleanup.enter_context(Agent(name, self.clock.environment).join(token(self.node)))
+        wait_for(lambda: self.get("/host-key", self.spare)["digest"], "the spare node to listen")
+        self.cleanup.enter_context(Agent(HOSTS[0]).join(token(self.spare)))  # without a host, it would report the jobs as held
         return self
 
     # --- documents ---
