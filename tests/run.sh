@@ -4,7 +4,7 @@
 #   sh tests/run.sh           everything, as CI does
 #   sh tests/run.sh quick     the release build: unit tests, linters and the basic integration tests
 #   sh tests/run.sh long      the release build: ten minutes each of the laws, from a random seed, and of the simulator; five of disasters;
-#                             heavy peers, such as Keycloak; and some hours of other platforms
+#                             ten of faults with agents; heavy peers, such as Keycloak; and some hours of other platforms
 #
 # There are three builds: release (gcc); everything with ASan and UBSan, and the fuzz targets (clang); the parts with threads with TSan
 # (gcc; CHRONOS_ONLY_TESTS in CMakePresets.json names them). Most tests wait more than they compute, so the builds follow each other during
@@ -147,6 +147,9 @@ if [ "$mode" = long ]; then
         python3 -B tests/integration/test_loop.py
     check "Docker and a registry" env CHRONOS_BUILD="$PWD/build" python3 -B tests/docker/test_docker.py
     check "disasters" python3 -B tests/integration/faults/run.py --all --fault disasters --minutes 5
+    for backend in lmdb sqlite; do
+        check "faults of hosts, $backend" python3 -B tests/integration/faults/run_hosts.py --backend $backend --rounds 4
+    done
     check "tools for the peers" sh packaging/install-dependencies.sh long
     for peer in kubernetes/check_migrate integration/keycloak integration/postfix; do
         check "$peer" env CHRONOS_TEST_DEADLINE=120 CHRONOS_BUILD="$PWD/build" python3 -B "tests/$peer.py"

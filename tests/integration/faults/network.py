@@ -2,6 +2,7 @@
 
     switch   10.77.0.254 on the bridge br0; its ports p1, p2, ... lead to the nodes
     node N   10.77.0.N on its eth0; after a move its links to other nodes use 10.77.0.(100 + N), or the first address again
+    hosts    from 10.77.0.201 on
 
 Nothing of it can be reached from outside. nft drops packets in the namespace that would receive them, and wire.py between a port and the
 bridge delays them, so the kernel needs neither netem nor tbf. The names of the namespaces contain that of the work folder; sweep() removes
@@ -142,6 +143,11 @@ class Network:
         return self.namespace(f"n{number}")
 
     def add(self, number):
+        self.connect(number)
+        self.numbers.append(number)
+
+    def connect(self, number):
+        """A machine that heal() leaves alone."""
         name, port = self.of(number), f"p{number}"
         run("ip", "netns", "add", name)
         run("ip", "-n", self.switch, "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", name)
@@ -150,7 +156,6 @@ class Network:
         for link in ("lo", "eth0"):
             run("ip", "-n", name, "link", "set", link, "up")
         self.nft(number, "add table inet faults; add chain inet faults in { type filter hook input priority 0; }")
-        self.numbers.append(number)
 
     def nft(self, number, rules):
         run("ip", "netns", "exec", self.of(number), "nft", rules)

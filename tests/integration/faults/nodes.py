@@ -58,18 +58,58 @@ def certain(exchange):
         time.sleep(0.1)
 
 
-class Node:
-    def __init__(self, cluster, number, peers, bootstrap):
-        self.cluster, self.number, self.name = cluster, number, f"chronos-{number}"
+class Machine:
+    """The disk and the clock of a node or a host."""
+
+    def __init__(self, cluster, number, name):
+        self.cluster, self.number, self.name = cluster, number, name
         self.folder = cluster.folder / self.name
         self.data = self.folder / "data"
         self.control = self.folder / "control"
         self.log_path = self.folder / "log"
-        self.process = None
-        self.frozen = self.is_stopped = self.is_moved = False
+        self.environment = {"PATH": os.environ["PATH"], "LD_PRELOAD": str(cluster.shim), "CHRONOS_TEST_SHIM": str(self.control)}
         self.data.mkdir(parents=True)
         run("mount", "-t", "tmpfs", "-o", f"size={DISK},mode=0700", "chronos-faults", self.data)
         self.set_control()
+
+    def wipe(self):
+        for path in self.data.iterdir():
+            shutil.rmtree(path) if path.is_dir() else path.unlink()
+
+    def put_back(self, copy):
+        self.wipe()
+        run("cp", "-a", "--sparse=always", f"{copy}/.", self.data)
+        shutil.rmtree(copy)
+
+    def set_control(self, clock_offset_s=0.0, sync_delay_s=0.0):
+        """Writes the data for shim.c; keeps the file itself, because it is mapped."""
+        self.control.touch()
+        with open(self.control, "r+b", buffering=0) as file:
+            file.write(struct.pack("qq", int(clock_offset_s * 1e9), int(sync_delay_s * 1e6)))
+
+    def used_disk(self):
+        disk = os.statvfs(self.data)
+        return (disk.f_blocks - disk.f_bfree) * disk.f_frsize
+
+    def leave_disk(self, free_bytes):
+        """Shrinks the disk to its used size and this much more; may be 0."""
+        while True:
+            size = self.used_disk() + free_bytes
+            try:
+                return self.size_disk(size)
+            except RuntimeError:
+                if self.used_disk() <= size:  # otherwise the node has written in the meantime
+                    raise
+
+    def size_disk(self, size=DISK):
+        run("mount", "-o", f"remount,size={size}", self.data)
+
+
+class Node(Machine):
+    def __init__(self, cluster, number, peers, bootstrap):
+        super().__init__(cluster, number, f"chronos-{number}")
+        self.process = None
+        self.frozen = self.is_stopped = self.is_moved = False
         self.configure(peers, bootstrap)
 
     def link_address(self):
@@ -82,6 +122,7 @@ class Node:
 
     def configure(self, peers, bootstrap=False):
         listed = ", ".join(f'"{p.link_address()}"' for p in peers)
+        agents = f"agents: {{address: '{address(self.number)}:7100'}}" if self.cluster.takes_agents else ""
         (self.folder / "chronos.yaml").write_text(f"""
 cluster:
   node_id: {self.name}
@@ -105,14 +146,14 @@ executors:
   shell: {{}}
 scheduler:
   grace: 1s
+{agents}
 """)
 
     # --- life ---
 
     def start(self, *arguments):
-        environment = {"PATH": os.environ["PATH"], "LD_PRELOAD": str(self.cluster.shim), "CHRONOS_TEST_SHIM": str(self.control)}
         command = [*ALONG, "ip", "netns", "exec", self.cluster.network.of(self.number),
-                   "env", "-i", *(f"{k}={v}" for k, v in environment.items()),
+                   "env", "-i", *(f"{k}={v}" for k, v in self.environment.items()),
                    str(BUILD / "bin" / "chronos"), "--config", str(self.folder / "chronos.yaml"), *arguments]
         with open(self.log_path, "ab") as log:
             self.log_from = log.tell()
@@ -149,10 +190,6 @@ scheduler:
         self.frozen = False
         self.process.send_signal(signal.SIGCONT)
 
-    def wipe(self):
-        for path in self.data.iterdir():
-            shutil.rmtree(path) if path.is_dir() else path.unlink()
-
     # --- faults of its machine ---
 
     def copy_disk(self):
@@ -163,34 +200,6 @@ scheduler:
         run("cp", "-a", "--sparse=always", self.data, copy)
         self.thaw()
         return copy
-
-    def put_back(self, copy):
-        self.wipe()
-        run("cp", "-a", "--sparse=always", f"{copy}/.", self.data)
-        shutil.rmtree(copy)
-
-    def set_control(self, clock_offset_s=0.0, sync_delay_s=0.0):
-        """Writes the data for shim.c; keeps the file itself, because it is mapped."""
-        self.control.touch()
-        with open(self.control, "r+b", buffering=0) as file:
-            file.write(struct.pack("qq", int(clock_offset_s * 1e9), int(sync_delay_s * 1e6)))
-
-    def used_disk(self):
-        disk = os.statvfs(self.data)
-        return (disk.f_blocks - disk.f_bfree) * disk.f_frsize
-
-    def leave_disk(self, free_bytes):
-        """Shrinks the disk to its used size and this much more; may be 0."""
-        while True:
-            size = self.used_disk() + free_bytes
-            try:
-                return self.size_disk(size)
-            except RuntimeError:
-                if self.used_disk() <= size:  # otherwise the node has written in the meantime
-                    raise
-
-    def size_disk(self, size=DISK):
-        run("mount", "-o", f"remount,size={size}", self.data)
 
     # --- requests ---
 
@@ -256,8 +265,8 @@ class Gate:
 
 
 class Cluster:
-    def __init__(self, folder, network, size, backend="lmdb"):
-        self.folder, self.network, self.backend = folder, network, backend
+    def __init__(self, folder, network, size, backend="lmdb", takes_agents=False):
+        self.folder, self.network, self.backend, self.takes_agents = folder, network, backend, takes_agents
         self.shim = build_shim(folder)
         self.clock_set_at = 0.0
         self.gate = Gate()

@@ -197,18 +197,17 @@ class Test:
 def keep(folder):
     """Keeps the logs and traces of a failed test; the data directories disappear with their mounts."""
     kept = Path(os.environ.get("CHRONOS_FAULTS_KEEP", BUILD)) / f"faults-{folder.name.removeprefix(net.PREFIX)}"
-    shutil.copytree(folder, kept, ignore=shutil.ignore_patterns("data", "old-data", "lock", "shim.so", "control"))
+    shutil.copytree(folder, kept, ignore=shutil.ignore_patterns("data", "old-data", "lock", "shim.so", "trace", "control"))
     return kept
 
 
-def run_one(chosen):
+def run_one(chosen, make_test, flags):
     net.sweep()
     folder, lock = net.make_work_folder()
-    print(f"--nodes {chosen.nodes} --backend {chosen.backend} --fault {chosen.fault} --seed {chosen.seed}; work folder {folder}",
-          flush=True)
+    print(" ".join(f"--{flag} {getattr(chosen, flag)}" for flag in flags) + f"; work folder {folder}", flush=True)
     test = None
     try:
-        test = Test(chosen, folder)
+        test = make_test(chosen, folder)
         test.run()
         problems = test.problems
     except Exception as reason: # pylint: disable=broad-except
@@ -247,7 +246,7 @@ def main():
     chosen = arguments()
     if os.geteuid() != 0:
         raise SystemExit("the fault tests make network namespaces and mounts: run them as root")
-    return run_all(chosen) if chosen.all else run_one(chosen)
+    return run_all(chosen) if chosen.all else run_one(chosen, Test, ("nodes", "backend", "fault", "seed"))
 
 
 if __name__ == "__main__":

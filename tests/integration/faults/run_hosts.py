@@ -1,0 +1,236 @@
+"""Runs three nodes and 20 agents under faults, and checks the runs on the hosts.
+
+    python3 -B tests/integration/faults/run_hosts.py [--backend NAME] [--seed N] [--rounds N]
+
+The exit code is 0 if every rule of docs/internals/faults.md holds. A round has each fault of hosts, and takes about 80 s.
+"""
+import argparse
+import json
+import os
+import random
+import signal
+import sys
+import time
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+# pylint: disable=wrong-import-position
+import check_hosts
+import network as net
+from check_hosts import DELAYS, DISTURBS, OPEN
+from faults import FAULTS, KINDS, run_for
+from harness import wait_for
+from host_faults import HOST_FAULTS, NO_AGENTS
+from host_jobs import NAMES, HostJobs
+from host_machines import FIRST_NUMBER, Host
+from nodes import JOBS, PATIENCE_S, Cluster, certain
+from run import run_one
+
+NODE_KINDS = ("kill", "pause", "partition", "clock", "disk")
+# These last until the cluster has given the host up. The first kind leaves commands running, which only their lease can end.
+SILENT_OUTAGES = ("cut", "deaf", "kill_keeper", "pause_keeper")  # the keeper replaces a paused network process
+REBOOTS = ("reboot", "old_journal")
+OTHER_OUTAGES = (*REBOOTS, "pause_machine")
+HOST_FAULTS_AT_ONCE = 4
+HEALED_S = 90  # time for every run to end after the faults
+
+
+def arguments():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--seed", type=int, default=random.SystemRandom().getrandbits(32))
+    parser.add_argument("--rounds", type=int, default=1)
+    parser.add_argument("--backend", default=os.environ.get("CHRONOS_TEST_BACKEND", "lmdb"))
+    return parser.parse_args()
+
+
+def say(text):
+    """With the time of day, as in the logs."""
+    print(f"{check_hosts.clock(time.time())}  {text}", flush=True)
+
+
+def shuffled_again_and_again(rng, items):
+    while True:
+        yield from rng.sample(items, len(items))
+
+
+class Test:
+    def __init__(self, chosen, folder):
+        self.chosen, self.folder = chosen, folder
+        self.rng = random.Random(chosen.seed)
+        self.deck = shuffled_again_and_again(self.rng, [name for name in HOST_FAULTS if name not in REBOOTS])
+        self.faults, self.problems, self.agents_level = [], [], None
+        self.booted = {}  # host: the record of its reboot, until it has a link again
+        self.network = net.Network(folder)
+        net.enter(self.network.switch)
+        self.cluster = Cluster(folder, self.network, 3, chosen.backend, takes_agents=True)
+        self.hosts = [Host(self.cluster, FIRST_NUMBER + index, name) for index, name in enumerate(NAMES)]
+        self.jobs = HostJobs(self.cluster)
+
+    def read(self, path, member):
+        return self.cluster.nodes[0].read_list(path, member)
+
+    # --- faults ---
+
+    @contextmanager
+    def recorded(self, name, host, effects):
+        begin = time.time()
+        yield
+        self.faults.append({"name": name, "host": host, "effects": effects, "begin": begin, "end": time.time()})
+
+    @contextmanager
+    def host_fault(self, name, host):
+        with self.recorded(name, host.name, HOST_FAULTS[name].effects), HOST_FAULTS[name].happen(host, self.rng) as detail:
+            say(f"{name}: {host.name} {detail}")
+            yield
+        if name in REBOOTS:
+            self.booted[host] = self.faults[-1]
+
+    def follow_reboots(self):
+        """A node cannot tell a new boot from a clone, so it may refuse it until the host is lost. The fault lasts until then."""
+        for host, record in list(self.booted.items()):
+            record["end"] = time.time()
+            if host.status()["state"] == "connected":
+                say(f"{host.name} is back after its reboot")
+                del self.booted[host]
+        return not self.booted
+
+    @contextmanager
+    def node_fault(self, fault):
+        with self.recorded(fault.name, None, [DISTURBS]), fault.happen(self.cluster, self.rng) as detail:
+            say(f"{fault.name}: {detail}")
+            yield
+
+    @contextmanager
+    def outage(self):
+        """Takes hosts away until they are lost, two of them with a long movable run. Gives the other hosts."""
+        workers = self.rng.sample([h for h in self.hosts if h.name.startswith("worker")], 2)
+        away = workers + self.rng.sample([h for h in self.hosts if h.name.startswith("web")], 2)
+        self.jobs.occupy({host.name for host in workers})
+        with ExitStack() as stack:
+            for host, names in zip(away, (SILENT_OUTAGES, OTHER_OUTAGES) * 2):
+                stack.enter_context(self.host_fault(self.rng.choice(names), host))
+            yield [host for host in self.hosts if host not in away]
+            for host in away:
+                wait_for(lambda h=host: h.name in self.with_status("lost"), f"{host.name} to be lost", PATIENCE_S)
+            say("the hosts that are away are lost")
+            run_for(3)
+        say("the outage is over")
+
+    def with_status(self, status):
+        return {host["name"] for host in self.read("/api/v1/hosts", "hosts") if host["status"] == status}
+
+    def step(self, node_fault, hosts, names):
+        with ExitStack() as stack:
+            for host, name in zip(self.rng.sample(hosts, len(names)), names):
+                stack.enter_context(self.host_fault(name, host))
+            stack.enter_context(self.node_fault(node_fault))
+            run_for(self.rng.uniform(1.5, 6))
+        say("over")
+        self.cluster.settle()
+        self.follow_reboots()
+
+    def play_round(self):
+        node_faults = [NO_AGENTS, *(FAULTS[self.rng.choice(KINDS[kind])] for kind in NODE_KINDS)]
+        self.rng.shuffle(node_faults)
+        with self.outage() as others:
+            rebooted = self.rng.sample(others, len(REBOOTS))
+            self.step(node_faults.pop(), rebooted, REBOOTS)
+            for fault in node_faults:
+                self.step(fault, [h for h in others if h not in rebooted], [next(self.deck) for _ in range(HOST_FAULTS_AT_ONCE)])
+            wait_for(self.follow_reboots, "the rebooted hosts to be back", PATIENCE_S)
+        self.upgrade()
+
+    def upgrade(self):
+        """Nodes, then agents, restart one by one. The nodes claim the next feature level, as long as they must serve these agents."""
+        level = min(self.cluster.nodes[0].status()["feature_level"] + 1, self.agents_level + 2)
+        say(f"upgrade to feature level {level}")
+        with self.recorded("upgrade", None, [DELAYS]):
+            for node in self.rng.sample(self.cluster.nodes, len(self.cluster.nodes)):
+                node.stop()
+                node.environment["CHRONOS_TEST_FEATURE_LEVEL"] = str(level)
+                wait_for(node.start().is_ready, f"{node.name} to be ready again", PATIENCE_S)
+            wait_for(lambda: self.cluster.nodes[0].status()["feature_level"] == level, f"feature level {level}", PATIENCE_S)
+            wait_for(self.follow_reboots, "the rebooted hosts to be back", PATIENCE_S)
+            for host in self.rng.sample(self.hosts, len(self.hosts)):
+                code = host.end_keeper(signal.SIGTERM)
+                assert code == 0, f"the agent of {host.name} was stopped and ended with {code}"
+                host.start()
+                host.await_link()
+        say("upgraded")
+
+    # --- the complete test ---
+
+    def join(self):
+        node = self.cluster.nodes[0]
+        wait_for(lambda: len(node.request("GET", "/api/v1/host-key").json["addresses"]) == 3, "the addresses of all nodes", PATIENCE_S)
+        answer = certain(lambda: node.request("POST", "/api/v1/host-tokens", {"name": "all", "uses": len(self.hosts)}))
+        assert answer.status == 201, answer
+        for host in self.hosts:
+            host.join(answer.json["token"])
+            host.start()
+        wait_for(lambda: self.with_status("up") == set(NAMES), "all hosts to be up", PATIENCE_S)
+
+    def run(self):
+        self.cluster.form()
+        self.join()
+        self.agents_level = self.read("/api/v1/hosts", "hosts")[0]["feature_level"]
+        self.jobs.create()
+        say("all hosts have joined")
+        run_for(3)
+        for _ in range(self.chosen.rounds):
+            self.play_round()
+        self.jobs.finish()
+        self.judge(self.await_end())
+
+    def read_runs(self, node):
+        runs = {name: node.read_list(f"{JOBS}/{name}/executions", "executions") for name in self.jobs.jobs}
+        for run in (run for some in runs.values() for run in some if "hosts" in run):
+            run["host_runs"] = node.read_list(f"/api/v1/executions/{run['id']}/hosts", "hosts")
+        return runs
+
+    def await_end(self):
+        """Returns the runs once none is open, or after HEALED_S."""
+        end = time.monotonic() + HEALED_S
+        for name in self.jobs.jobs:
+            while time.monotonic() < end and any(run["status"] in OPEN or run.get("hosts", {}).get("unknown")
+                                                 for run in self.read(f"{JOBS}/{name}/executions", "executions")):
+                time.sleep(0.5)
+        return self.read_runs(self.cluster.nodes[0])
+
+    def look_for_remains(self, runs):
+        def results(runs):
+            return {run["id"]: (run["status"], [(r["host"], r["status"], r["reason"]) for r in run.get("host_runs", ())])
+                    for some in runs.values() for run in some}
+        self.problems += [f"{node.name} has other results than chronos-1" for node in self.cluster.nodes[1:]
+                          if results(self.read_runs(node)) != results(runs)]
+        self.problems += [f"{name} is not up" for name in set(NAMES) - self.with_status("up")]
+        for host in self.hosts:
+            try:
+                wait_for(host.is_idle, "its end", 15)
+            except AssertionError:
+                self.problems.append(f"open: {host.name} has processes or attempts left: {host.status()}")
+
+    def judge(self, runs):
+        history = {"hosts": NAMES, "jobs": self.jobs.jobs, "runs": runs, "read_at": time.time(), "traces": self.jobs.traces(),
+                   "faults": self.faults}
+        (self.folder / "history.json").write_text(json.dumps(history))
+        verdict = check_hosts.judge(history)
+        self.problems += verdict.lines()
+        self.look_for_remains(runs)
+        self.problems += [f"the test shows too little: no run was {what}" for what in
+                          ("success", "moved", "at the limit of at_once", "skipped (rollout_stopped)", "skipped (host_absent)")
+                          if not verdict.counts[what]]
+        say(f"{len(self.faults)} faults, {len(history['traces'])} commands; "
+            + ", ".join(f"{what} {count}" for what, count in sorted(verdict.counts.items())))
+
+
+def main():
+    chosen = arguments()
+    if os.geteuid() != 0:
+        raise SystemExit("the fault tests make namespaces and mounts: run them as root")
+    return run_one(chosen, Test, ("backend", "seed", "rounds"))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
