@@ -259,7 +259,7 @@ struct trigger_cause {
     bool no_dependents;
     struct bytes link;         /* see struct run_extras; borrowed */
     struct id replayed;        /* REPLAY at level 3: the round of the run; zero: not given */
-    struct id failed_hosts_of; /* level 3, a job with `all` hosts: only those that failed in this run; zero: all */
+    struct id failed_hosts_of; /* level 3, a job with `all` hosts: those that this run failed on or stopped before */
     /* DEPENDENCY: the START event that it answers. NOTIFICATION: those that the message reports (none: a sample, for a
      * test); `is_last`: no other notifier needs them. The command takes effect only while all of them are there. */
     uint32_t event_count;

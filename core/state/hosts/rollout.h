@@ -106,8 +106,8 @@ struct rollout_row {
     int64_t wants_place, started_ms;
     int64_t packing, kept_rows, kept_bytes; /* enum rollout_packing; what it has left so far */
     int64_t is_deleted, has_failed;         /* has_failed: the ordinary run ended without a success */
-    struct id failed_of;                    /* it goes only to the hosts that failed in this run */
-    struct id suspects_of;                  /* the hosts that failed in this run go first */
+    struct id failed_of;   /* it goes only to the hosts that failed in this run, or that its stop left out */
+    struct id suspects_of; /* the hosts that failed in this run go first */
 };
 enum rollout_packing { PACKING_NONE, PACKING_HOSTS, PACKING_GROUPS, PACKING_DONE };
 int64_t rollout_total(const struct rollout_row *row);

@@ -181,8 +181,9 @@ static void a_stopped_round_and_the_next(void **state)
     world_finish_all(w, RUN_SUCCESS);
     assert_int_equal(rollout_of(w, &next).counts[RUN_SUCCESS], 6);
     const struct id replay = world_trigger(w, job, &run);
-    end_on(w, 3, RUN_SUCCESS);
+    world_finish_all(w, RUN_SUCCESS);
     assert_ended(w->f, &replay, RUN_SUCCESS, "");
+    assert_int_equal(rollout_of(w, &replay).counts[RUN_SUCCESS], 4);
 }
 
 static void pause_and_cancel(void **state)

@@ -114,8 +114,8 @@ static enum status end_of_round(struct rollout *r, const struct open_run *run, s
         return STATUS_OK;
     }
     enum status status = state_walk_host_runs(&r->view, &r->id, 0, name_failed, e, r->a->err);
-    (void)snprintf(e->error, sizeof e->error, "%" PRId64 " of %" PRId64 " hosts failed: %s", rollout_failed(row),
-                   rollout_total(row), e->failed.text);
+    (void)snprintf(e->error, sizeof e->error, "%" PRId64 " of %" PRId64 " host%s failed: %s", rollout_failed(row),
+                   rollout_total(row), rollout_total(row) == 1 ? "" : "s", e->failed.text);
     e->end.status = RUN_FAILED;
     e->end.reason = row->stop == REASON_ROLLOUT_STOPPED ? REASON_ROLLOUT_STOPPED : REASON_NONE;
     e->end.error = e->error;

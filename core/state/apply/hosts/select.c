@@ -14,12 +14,15 @@ static struct host_run new_host_run(const struct rollout *r, const struct host_r
     return run;
 }
 
-static enum status has_failed_in(struct rollout *r, const struct id *execution, uint32_t host, bool *ret)
+/* `or_stopped`: a host that the round left out because others failed counts, too. */
+static enum status has_failed_in(struct rollout *r, const struct id *execution, uint32_t host, bool or_stopped,
+                                 bool *ret)
 {
     struct host_run run;
     enum status status =
         id_is_zero(execution) ? STATUS_NOT_FOUND : state_get_host_run(&r->view, execution, host, &run, r->a->err);
-    *ret = !status && host_status_is_failure(host_run_status(&run));
+    *ret = !status &&
+           (host_status_is_failure(host_run_status(&run)) || (or_stopped && run.reason == REASON_ROLLOUT_STOPPED));
     return or_absent(status);
 }
 
@@ -32,7 +35,7 @@ static enum status add_host_run(struct rollout *r, const struct host_row *host)
         run.timer_ms =
             r->row.begun_ms + (int64_t)(hash64(host->serial, r->plan.id.bytes, ID_SIZE) % (uint64_t)spread_ms);
     }
-    enum status status = has_failed_in(r, &r->row.suspects_of, host->serial, &run.is_suspect);
+    enum status status = has_failed_in(r, &r->row.suspects_of, host->serial, false, &run.is_suspect);
     if (!status)
         status = host_run_follow(r, &run, host, false);
     return status ? status : write_host_run(r, NULL, &run);
@@ -102,7 +105,7 @@ static enum status select_all(struct rollout *r)
     for (uint32_t i = 0; i < batch.count && !status; i++) {
         bool is_wanted = true;
         if (!id_is_zero(&r->row.failed_of))
-            status = has_failed_in(r, &r->row.failed_of, batch.hosts[i], &is_wanted);
+            status = has_failed_in(r, &r->row.failed_of, batch.hosts[i], true, &is_wanted);
         if (!status && is_wanted)
             status = load_host(r->a, batch.hosts[i], &host);
         if (!status && is_wanted)

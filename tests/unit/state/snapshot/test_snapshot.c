@@ -12,6 +12,7 @@
 
 #include "base/codec.h"
 #include "base/file.h"
+#include "state/hosts/commands.h"
 #include "state/check.h"
 #include "state/snapshot/format.h"
 
@@ -192,6 +193,22 @@ static void fill_level3(struct fixture *f)
     f->is_tagged = false;
 }
 
+/* A run on one host. */
+static void fill_hosts(struct fixture *f, const struct placement_node *node)
+{
+    struct job_spec spec = spec_named("on-a-host");
+    struct buffer command = command_buffer();
+    struct id job, run;
+    host_join_encode(&(struct host_join){.name = "h", .public_key = {1}, .is_local = 1}, 1, &command);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
+    spec.rules = (struct job_rules){.hosts = {"h", 2}, .wait_for_absent_ms = 1000};
+    (void)create_job(f, &spec, &job);
+    assert_int_equal(trigger(f, &job, false, node, &run).status, STATUS_OK);
+    command = command_buffer();
+    rollout_steps_encode(&(struct rollout_step){.execution = run}, 1, &command);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
+}
+
 /* Fills every table, also by retention, edits and deletion. */
 static void fill(struct fixture *f)
 {
@@ -241,6 +258,7 @@ static void fill(struct fixture *f)
     assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
     fill_level2(f);
     fill_level3(f);
+    fill_hosts(f, &node);
     for (int table = 0; table < STATE_TABLE_COUNT; table++)
         assert_int_not_equal(count_rows(f, (enum state_table)table), 0);
 }
