@@ -357,7 +357,7 @@ const struct command command_job_trigger = {
 
 static const struct flag replay_flags[] = {
     {"dry-run", 0, FLAG_SWITCH, NULL, "show what would run, start nothing"},
-    {"failed-hosts", 0, FLAG_SWITCH, NULL, "only on the hosts where it failed or is unknown; not on skipped ones"},
+    {"failed-hosts", 0, FLAG_SWITCH, NULL, "only on failed and unknown hosts, and on those that a stop left out"},
     NO_DEPENDENTS_FLAG,
     WAIT_FLAG,
     END_OF_FLAGS,
