@@ -287,15 +287,14 @@ function onMany({status, hosts: {total, pending, running, success, failed, unkno
 export function hostResult(one, now) {
   if (one.status === "unknown") return "unknown: the host was lost during the run";
   if (one.status === "lost" && !("reason" in one && one.reason)) return `lost: ${one.error || "its agent does not know the result"}`;
-  const {hosts, ...run} = one; // the names of a group are not the counts of a run
-  return result({...run, attempts: []}, now);
+  return result({...one, hosts: null, attempts: []}, now); // the names of a group are not the counts of a run
 }
 
 /** What became of a run: "succeeded", "failed: exit code 1", "skipped: the previous run was still running" */
 export function result(run, now) {
   const reason = run.status === "pending" ? WAITS[run.reason] : run.status === "timeout" ? null : ENDS[run.reason];
   if (reason) return obstacle(run) || reason;
-  if ("hosts" in run && onMany(run)) return onMany(run);
+  if ("hosts" in run && run.hosts && onMany(run)) return onMany(run);
   if (ON_HOSTS[run.reason]) return `${run.status === "pending" ? "waits" : run.status}: ${ON_HOSTS[run.reason]}`;
   if (isAway(run)) return `running on ${run.node_id}, which cannot be reached`;
   switch (run.status) {
