@@ -1,0 +1,207 @@
+# ctest: once release timeout=600
+"""Hosts in the web page, in Chromium with one node and real agents."""
+import os
+import re
+import subprocess
+import unittest
+from contextlib import ExitStack
+from pathlib import Path
+
+from agents import LISTENS, Agent, token
+from harness import ROOT, wait_for
+from test_web_views import CHECK
+from web_page import MARKUP, Guarded, PageCase
+
+PICTURES = os.environ.get("CHRONOS_TEST_PICTURES")  # a folder for a screenshot of each view
+
+
+class Hosts(PageCase):
+    def test_from_the_first_token_to_the_last_removal(self):
+        self.axe = Path(subprocess.run(["sh", ROOT / "tests/web/install.sh"], capture_output=True, text=True, check=True).stdout.strip()).read_text()
+        with Guarded(LISTENS) as node, ExitStack() as self.agents:
+            self.node, self.page = node, self.show(node, "hosts")
+            node.headers = {"Authorization": f"Bearer {node.token}"}
+            self.page.write("Token", node.token)
+            self.page.press("Sign in")
+            self.join_three()
+            self.find_and_edit()
+            self.write_a_job()
+            self.follow_a_rollout()
+            self.read_the_results()
+            self.repeat_and_cancel()
+            self.miss_a_host()
+            self.look_as_a_team()
+            self.replace_and_remove()
+
+    def go(self, view, text):
+        self.page.script("location.hash = arguments[0]", f"#/{view}")
+        self.page.sees(text)
+
+    def inspect(self, name):
+        """Nothing is cut off on a phone, axe-core finds nothing, and markup stays text."""
+        page = self.page
+        if not page.script("return 'axe' in window"):
+            page.script(self.axe)
+        for width in (320, 1280):
+            page.look(width)
+            self.assertTrue(page.until("return document.documentElement.scrollWidth <= arguments[0]", width), name)
+            if PICTURES:
+                page.picture(f"{PICTURES}/{name}-{width}.png")
+        self.assertEqual(page.ask("POST", "/execute/async", {"script": CHECK, "args": [None]}), [], name)
+        self.assertFalse(page.script("return document.querySelector('img, [onerror]')"))
+
+    def host(self, name):
+        return self.node.get(f"/api/v1/hosts/{name}").json
+
+    def join_three(self):
+        page = self.page
+        page.sees("No hosts yet")
+        page.press("Add hosts")
+        for label, text in (("Name of the token", "web"), ("Names that the hosts", "web-*"), ("Number of hosts", "3"), ("Tags that they get", "role")):
+            page.write(label, text)
+        page.press("Make the token")
+        page.sees('"role" is not a tag')
+        page.write("Tags that they get", "role=web")
+        page.press("Make the token")
+        page.sees("on up to 3 machines.*only once")
+        self.inspect("token")
+        word = re.search(r"sudo chronos agent join (\S+)", page.text())[1]
+        self.go("hosts", "No hosts yet")
+        for name in ("web-1", "web-2", "web-3"):
+            self.agents.enter_context(Agent(name).join(word))
+        page.sees(r"(?s)3 hosts.*Up\s3")
+        self.inspect("hosts")
+        self.go("host-tokens", r"web-\*\s+role=web\s+3 hosts\s+0")
+        self.assertNotIn(word, page.text())
+        self.inspect("tokens")
+
+    def find_and_edit(self):
+        page = self.page
+        self.go("hosts", "web-3")
+        page.write("Name, or web-*", "b-2")
+        page.rows(1)
+        page.press("web-2")
+        page.press("Drain")
+        page.sees("Draining: it gets no new runs")
+        page.press("Stop draining")
+        page.sees("web-2 gets runs again")
+        page.press("Edit")
+        page.write("Tags", "zone=b")
+        page.write("For the scope", "team=web")
+        page.press("Save")
+        page.sees("web-2 is saved")
+        self.assertEqual([self.host("web-2")[field] for field in ("tags", "for", "draining")], [{"zone": "b"}, {"team": "web"}, False])
+        self.go("hosts", "web-3")
+        page.write("Tag, such as role=web", "role=web")
+        page.rows(2)
+
+    def write_a_job(self):
+        """It waits for the file `go`, and fails on web-2 until the file `fixed` exists."""
+        page, work = self.page, self.node.work
+        self.go("new", "New job")
+        page.write("Name", "rotate")
+        page.write("Command", f"until [ -e {work}/go ]; do sleep 0.1; done\n"
+                              f"if [ $CHRONOS_NODE_ID = web-2 ] && [ ! -e {work}/fixed ]; then echo '{MARKUP}'; exit 3; fi; echo rotated")
+        page.write("Schedule", "@manually")
+        page.press("More: tags, nodes, hosts, calendars, locks, other jobs")
+        page.press("Each host that matches")
+        page.write("Names of the hosts", "web-*")
+        page.write("Hosts at once", "1")
+        page.write("Stop after failed hosts", "100%")
+        page.press("Save")
+        page.sees(r"(?s)each host named web-\*.*1 at once, stops after 100% failed")
+        job = self.node.get("/api/v1/jobs/rotate").json
+        self.assertEqual((job["placement"], job["rollout"]), ({"hosts": ["web-*"], "all": True}, {"at_once": 1, "stop_after": "100%"}))
+
+    def follow_a_rollout(self):
+        page = self.page
+        self.first = self.node.trigger("rotate")["id"]
+        self.go(f"runs/{self.first}", r"1 running\s+2 waiting")
+        page.press("Pause")
+        page.sees("rotate is paused: 0 of 3 hosts done")
+        (self.node.work / "go").touch()
+        page.sees("rotate is paused: 1 of 3 hosts done")
+        page.press("Resume")
+        page.sees("rotate failed on 1 of 3 hosts")
+
+    def read_the_results(self):
+        page = self.page
+        page.sees(f"(?s)1 host failed: exit code 3.*{re.escape(MARKUP)}.*2 hosts succeeded\\s+web-1, web-3\\s+rotated")
+        page.script("document.querySelector('.grid').focus()")
+        page.keys("PageDown")
+        page.sees("web-2: failed")
+        page.keys("Enter")
+        page.sees(f"(?s)web-2 failed: exit code 3\\s+Output.*{re.escape(MARKUP)}.*Equal outputs")
+        self.inspect("run")
+        page.keys("Right", "Enter")
+        page.sees("(?s)web-3 succeeded\\s+Output.*rotated.*Equal outputs")
+        page.choose("Result", "succeeded")
+        page.rows(2)
+        self.go("hosts/web-2", "failed: exit code 3")
+        self.inspect("host")
+        page.press("failed: exit code 3")
+        page.sees(r"web-2 failed: exit code 3\s+Output")
+
+    def repeat_and_cancel(self):
+        page, node = self.page, self.node
+        (node.work / "fixed").touch()
+        page.press("Repeat on failed hosts")
+        page.press("Repeat it there")
+        page.press("See the run")
+        page.sees("(?s)rotate succeeded on 1 host.*1 host succeeded\\s+web-2")
+        (node.work / "go").unlink()
+        self.go(f"runs/{node.trigger('rotate')['id']}", "1 running")
+        page.press("Cancel")
+        page.sees("(?s)rotate was cancelled.*3 cancelled")
+
+    def miss_a_host(self):
+        """A host that has joined and does not connect is lost."""
+        page, node = self.page, self.node
+        self.agents.callback(Agent("db-1").join(token(node)).close)
+        self.go("", r"1 host is lost\s+db-1")
+        self.inspect("overview")
+        page.press("See the lost hosts")
+        page.sees(r"db-1\s+lost since")
+        page.rows(1)
+        node.create(name="both", schedule="@manually", command="echo here", placement={"hosts": ["db-1", "web-1"], "all": True})
+        run = node.trigger("both")["id"]
+        self.go(f"runs/{run}?host=db-1", "db-1 waits: the host is not connected")
+        page.press("Give up")
+        page.press("Give it up")
+        self.assertEqual(node.ended(run)["hosts"]["success"], 1)
+        node.create(name="one", schedule="@manually", command="echo alone", placement={"hosts": ["web-1"]})
+        self.go(f"runs/{node.trigger('one')['id']}", r"(?s)one succeeded.*Host\s+web-1.*alone")
+        self.assertEqual([node.metric(name) for name in ('chronos_hosts{status="up"}', 'chronos_hosts{status="lost"}', "chronos_open_host_runs",
+                                                         'chronos_host_runs_total{status="success"}', 'chronos_host_runs_total{status="failed"}')], [3, 1, 0, 5, 1])
+        wait_for(lambda: node.metric("chronos_agent_links") == 3, "the link of the join to close")
+
+    def look_as_a_team(self):
+        page, node = self.page, self.node
+        self.sign_in(page, node.post("/api/v1/tokens", {"name": "team", "role": "operator", "tags": {"team": "web"}}).json["token"])
+        self.go("hosts", r"(?s)1 host\s.*web-2")
+        self.assertNotRegex(page.text(), "web-1|Add hosts|Host tokens")
+        self.go("hosts/web-2", "There is no run on it")
+        self.assertNotRegex(page.text(), "Drain|Edit|Replace|Remove")
+        self.go("hosts/web-1", "There is no host web-1")
+        self.go("host-tokens", "Your role does not allow this")
+        self.sign_in(page, node.token)
+
+    def replace_and_remove(self):
+        page = self.page
+        self.go("hosts/db-1", "Lost since")
+        page.press("Replace")
+        page.press("Replace db-1")
+        page.sees("(?s)waits for another machine.*sudo chronos agent join")
+        page.press("Remove")
+        page.press("Remove db-1")
+        page.sees("(?s)3 hosts.*db-1 is removed")
+        page.press("Host tokens")
+        page.press("Revoke web")
+        page.press("Also remove the 3 hosts that joined with it")
+        page.press("Revoke web", "dialog button")
+        page.sees("web is revoked. Removed 3 hosts")
+        self.go("hosts", "No hosts yet")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
