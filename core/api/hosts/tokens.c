@@ -1,4 +1,4 @@
-/* Join tokens, also for the replacement of a host, and the key that agents pin. */
+/* Host tokens, also for the replacement of a host, and the key that agents pin. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +22,7 @@ enum { USES_MAX = 100000, TEXTS_MAX = 256 * 1024 };
 
 static enum status token_missing(const char *name, struct error *err)
 {
-    return error_set(err, STATUS_NOT_FOUND, "there is no join token \"%s\"", name);
+    return error_set(err, STATUS_NOT_FOUND, "there is no host token \"%s\"", name);
 }
 
 /* A unit test has no hub. */
@@ -213,7 +213,7 @@ static enum status read_name(const struct host_change *change, struct state_view
     const enum status status = state_find_host_token(view, name, &other, err);
     if (status == STATUS_OK)
         return error_set_field(err, STATUS_NAME_TAKEN, "/name",
-                               "there is a join token \"%s\"; revoke it, or choose another name", name);
+                               "there is a host token \"%s\"; revoke it, or choose another name", name);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
@@ -363,18 +363,18 @@ static const struct host_change_type creation = {
     .build = build_token,
     .answer = answer_token,
     .http_status = 201,
-    .refusal = "the name is taken, or there are too many valid join tokens"};
+    .refusal = "the name is taken, or there are too many valid host tokens"};
 static const struct host_change_type replacement = {
     .fields = (const char *const[]){"expires_in", NULL},
     .build = build_replacement,
     .answer = answer_token,
     .http_status = 201,
-    .refusal = "the host is removed, or there are too many valid join tokens"};
+    .refusal = "the host is removed, or there are too many valid host tokens"};
 static const struct host_change_type revocation = {.query = (const char *const[]){"remove_hosts", NULL},
                                                    .build = build_revocation,
                                                    .answer = answer_revocation,
                                                    .http_status = 200,
-                                                   .refusal = "the join token is revoked already"};
+                                                   .refusal = "the host token is revoked already"};
 static const struct host_change_type rotation = {
     .build = build_rotation, .answer = answer_key, .http_status = 200, .refusal = "the key has changed meanwhile"};
 

@@ -32,7 +32,7 @@ parameters:
     team: text - name of a team
     session: text - id of a session
     host: text - name of a host
-    host_token: text - name of a join token
+    host_token: text - name of a host token
     key: text - the secret part of a job's ping_url
     result: text - start, fail, log or an exit code
   query:
@@ -465,7 +465,7 @@ routes:
       name: text - names or patterns, with commas
       tag.KEY: map of text - value of a tag; all must match
       status: up|lost|draining|paused
-      token: text - name of the join token
+      token: text - name of the host token
     "200": HostPage
   GET /api/v1/hosts/{host}:
     id: getHost
@@ -483,7 +483,7 @@ routes:
     "204":
   POST /api/v1/hosts/{host}/replace:
     id: replaceHost
-    summary: Create a join token for another machine with this name
+    summary: Create a host token for another machine with this name
     body?: HostReplacement
     "201": HostToken
     refuses: 409
@@ -497,22 +497,22 @@ routes:
     "200": HostHistory
   GET /api/v1/host-tokens:
     id: listHostTokens
-    summary: List the join tokens
+    summary: List the host tokens
     takes: limit cursor
     "200": HostTokenPage
   POST /api/v1/host-tokens:
     id: createHostToken
-    summary: Create a join token, which only this answer shows
+    summary: Create a host token, which only this answer shows
     body: NewHostToken
     "201": HostToken
     refuses: 409
   GET /api/v1/host-tokens/{host_token}:
     id: getHostToken
-    summary: Read a join token
+    summary: Read a host token
     "200": HostToken
   DELETE /api/v1/host-tokens/{host_token}:
     id: deleteHostToken
-    summary: Revoke a join token
+    summary: Revoke a host token
     query:
       remove_hosts: boolean - true also removes the hosts that joined with it
     "200": RevokedHostToken
@@ -1198,7 +1198,7 @@ types:
     paused: boolean - by its agent
     ephemeral: boolean
     awaits_replacement: boolean
-    token: text or null - name of its join token
+    token: text or null - name of its host token
     joined_at: time or null
     system: text - this and the next five fields are what the agent reports
     architecture: text
