@@ -139,6 +139,26 @@ static void one_host_with_a_retry(void **state)
     cJSON_Delete(json);
 }
 
+static void a_host_cannot_backdate_its_run(void **state)
+{
+    struct world *w = *state;
+    struct buffer command = command_buffer();
+    const struct id run = world_trigger(w, world_create(w, host_job("a", "web-2", false)), NULL);
+    const int64_t assigned_ms = w->f->now_ms;
+    const struct host_report item = {.host = 2,
+                                     .report = {.execution = run,
+                                                .attempt = 1,
+                                                .kind = REPORT_FINISHED,
+                                                .outcome = RUN_SUCCESS,
+                                                .started_ms = assigned_ms - 400 * 24 * (int64_t)HOUR,
+                                                .duration_ms = SECOND}};
+    world_pass(w, 5 * SECOND);
+    host_report_encode("n1", &item, 1, &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    assert_int_equal(host_run_of(w, &run, 2).started_ms, assigned_ms);
+    assert_int_equal(host_run_of(w, &run, 2).completed_ms, assigned_ms + SECOND);
+}
+
 static void no_host_is_no_success(void **state)
 {
     struct world *w = *state;
@@ -670,6 +690,7 @@ int main(void)
         cmocka_unit_test(patterns_and_scopes),
         CASE(tokens_decide_who_joins),
         CASE(one_host_with_a_retry),
+        CASE(a_host_cannot_backdate_its_run),
         CASE(no_host_is_no_success),
         CASE(a_stopped_round_and_the_next),
         CASE(pause_and_cancel),

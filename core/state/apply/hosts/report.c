@@ -108,6 +108,13 @@ static bool fits(const struct rollout *r, const struct host_run *run, const stru
     return is_awaited && (report->kind == REPORT_FINISHED || (report->kind == REPORT_RELEASED && run->started_ms == 0));
 }
 
+/* The clock of the host may be behind. Retention would delete a run that seems to have ended long ago. */
+static int64_t bounded_start(const struct apply *a, const struct host_run *run, int64_t started_ms)
+{
+    const int64_t assigned_ms = run->latest_start_ms - HOST_START_WITHIN_MS - (a->now_ms - a->wall_ms);
+    return started_ms > 0 && started_ms < assigned_ms ? assigned_ms : started_ms;
+}
+
 static enum status report_one(struct rollout *r, const struct host_report *item, const char node[NODE_TEXT_SIZE])
 {
     struct host_run before;
@@ -118,13 +125,15 @@ static enum status report_one(struct rollout *r, const struct host_report *item,
     }
     r->is_reported = true;
     struct host_run run = before;
+    struct run_report report = item->report;
+    report.started_ms = bounded_start(r->a, &run, report.started_ms);
     memcpy(run.node, node, sizeof run.node);
     if (!item->has_output)
         run.node[0] = '\0';
     if (item->report.kind == REPORT_STARTED)
-        status = start(r, &run, &item->report);
+        status = start(r, &run, &report);
     else if (item->report.kind == REPORT_FINISHED)
-        status = finish(r, &run, &item->report);
+        status = finish(r, &run, &report);
     else
         release(r, &run);
     return status ? status : write_host_run(r, &before, &run);
