@@ -22,11 +22,11 @@ KILLS = "kills"        # commands end, or their results are gone
 CRASHES = "crashes"    # the keeper may end between the journal and the start of a supervisor
 FREEZES = "freezes"    # commands and their supervisors stand still
 FILLS = "fills"        # the agent's disk is full
-DISTURBS = "disturbs"  # nodes fail, so leases may end
-DELAYS = "delays"      # a planned restart: reports come later, and nothing is lost
+DELAYS = "delays"      # nodes fail or restart: assignments and reports come later, and nothing is lost
+MISDATES = "misdates"  # the clock of a node is far off; a leader stamps entries with it until it has handed over
 
 RECONNECT_S = 25    # after the end of a fault: the longest wait of an agent, and a dial that gets no answer
-LEASE_S = 10        # after the end of a fault, until a lease has ended or is safe again
+LEASE_S = 30        # of a movable run
 THAW_S = 2          # after a pause of the whole machine, until the supervisor has killed a command without a lease
 CLOCK_SKEW_S = 5    # the most by which the clock of a leader that decides can be ahead
 REPORT_S = 5        # from the end of a command until the cluster knows it, on a busy machine
@@ -123,7 +123,7 @@ class JobCheck:
         failures = 0
         for before, after in zip(attempts, attempts[1:]):
             failures += bool(before["exit_code"])
-            if self.is_movable and self.hits(before["host"], before["last"] - LEASE_S, after["begin"], SILENCES, KILLS, DISTURBS):
+            if self.is_movable and self.hits(before["host"], before["last"] - LEASE_S, after["begin"], SILENCES, KILLS):
                 self.verdict.counts["moved"] += 1
             elif not before["exit_code"] or failures >= self.job["retry_policy"]["max_attempts"]:
                 self.wrong("repeated", "another attempt without a cause", [before, after])
@@ -188,7 +188,7 @@ class JobCheck:
         status, reason = result["status"], result.get("reason")
         self.verdict.counts[f"{status} ({reason})" if reason else status] += 1
         text = f"{run['id']}, due {run['scheduled_time']}, is {status} on {result.get('host')} ({reason}, {result.get('error')})"
-        if result.get("started_at") and not self.is_plausible(run, instant(result["started_at"])):
+        if result.get("started_at") and not self.is_plausible(run, instant(result["started_at"]), traces):
             self.wrong("times", f"{text}, and is said to have started at {result['started_at']}", traces)
         if status in OPEN:
             if result is not run or status == "unknown":
@@ -199,9 +199,11 @@ class JobCheck:
         elif not self.is_true(run, result, traces):
             self.wrong("false reason", text, traces)
 
-    def is_plausible(self, run, started):
+    def is_plausible(self, run, started, traces):
         """Whatever the clock of the host says."""
-        return instant(run["scheduled_time"]) - CLOCK_SKEW_S <= started <= self.read_at + CLOCK_SKEW_S
+        due = instant(run["scheduled_time"])
+        reported = max([due, *(t["last"] for t in traces)]) + RECONNECT_S
+        return due - CLOCK_SKEW_S <= started <= self.read_at + CLOCK_SKEW_S or bool(self.hits(None, due, reported, MISDATES))
 
     def is_true(self, run, result, traces):
         status, reason, due = result["status"], result.get("reason"), instant(run["scheduled_time"])
@@ -215,7 +217,7 @@ class JobCheck:
         if status == "failed" and "No space left" in (result.get("error") or ""):
             return all(t["exit_code"] for t in traces) and was_hit(due, FILLS)
         if status == "lost" and self.is_movable:
-            return was_hit(due - LEASE_S, SILENCES, KILLS, DISTURBS)
+            return was_hit(due - LEASE_S, SILENCES, KILLS)
         if status == "lost":
             return was_hit(due - CLOCK_SKEW_S, KILLS) or (all(t["exit_code"] for t in traces) and was_hit(due - CLOCK_SKEW_S, CRASHES))
         if reason == "host_absent":  # also between two attempts
@@ -230,7 +232,7 @@ class JobCheck:
         return self.job["concurrency"] == "forbid" and (
             any(t["host"] in hosts and instant(t["slot"]) != due and instant(t["slot"]) <= end and due <= t["last"] + REPORT_S
                 for t in self.traces)
-            or any(self.hits(host, due - RECONNECT_S, end, SILENCES, DISTURBS, DELAYS) for host in hosts))
+            or any(self.hits(host, due - RECONNECT_S, end, SILENCES, DELAYS) for host in hosts))
 
     def had_to_stop(self, run, _, end):
         """A host that was lost counted as failed. After a round that stopped, one failure of the hosts that go first is enough."""

@@ -17,6 +17,7 @@ from network import ALONG, MOVED, address, run
 HERE = Path(__file__).resolve().parent
 # As in the documentation, but with a lease that is short enough for a test. Nodes write snapshots every few seconds.
 ELECTION_S, LEASE_S = 1.0, 6.0
+DEFAULT_LEASE_S = 30.0  # with agents: the longest that they get, so a movable run ends only 3 s before its host is given up
 DISK = 2 << 30  # a memory disk, which uses memory only for its content
 PATIENCE_S = 60
 JOBS = "/api/v1/jobs"
@@ -122,6 +123,7 @@ class Node(Machine):
 
     def configure(self, peers, bootstrap=False):
         listed = ", ".join(f'"{p.link_address()}"' for p in peers)
+        lease_s = DEFAULT_LEASE_S if self.cluster.takes_agents else LEASE_S
         agents = f"agents: {{address: '{address(self.number)}:7100'}}" if self.cluster.takes_agents else ""
         (self.folder / "chronos.yaml").write_text(f"""
 cluster:
@@ -142,7 +144,7 @@ storage:
   min_free: 16MiB
   executions_per_job: 1000000
 executors:
-  lease_timeout: {int(LEASE_S * 1000)}ms
+  lease_timeout: {int(lease_s * 1000)}ms
   shell: {{}}
 scheduler:
   grace: 1s

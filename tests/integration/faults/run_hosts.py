@@ -18,7 +18,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 # pylint: disable=wrong-import-position
 import check_hosts
 import network as net
-from check_hosts import DELAYS, DISTURBS, OPEN
+from check_hosts import DELAYS, MISDATES, OPEN
 from faults import FAULTS, KINDS, run_for
 from harness import wait_for
 from host_faults import HOST_FAULTS, NO_AGENTS
@@ -97,7 +97,8 @@ class Test:
 
     @contextmanager
     def node_fault(self, fault):
-        with self.recorded(fault.name, None, [DISTURBS]), fault.happen(self.cluster, self.rng) as detail:
+        effects = [DELAYS, MISDATES] if fault.name == "clock_jump" else [DELAYS]
+        with self.recorded(fault.name, None, effects), fault.happen(self.cluster, self.rng) as detail:
             say(f"{fault.name}: {detail}")
             yield
 
