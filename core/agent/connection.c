@@ -206,7 +206,7 @@ static void take_welcome(struct keeper *keeper, const struct link_welcome *welco
 {
     struct connection *connection = &keeper->connection;
     if (link_list_has(keeper->identity.removed, welcome->node)) {
-        fail(keeper, TROUBLE_BUSY, "this node was removed from the cluster");
+        fail(keeper, TROUBLE_BUSY, "a node of this name was removed; if this is a restored cluster, join it again");
         return;
     }
     connection->clock_ahead_ms = welcome->wall_ms != 0 ? walltime_ms() - welcome->wall_ms : 0;

@@ -182,6 +182,8 @@ int network_main(void)
     struct error err;
     int fds[2];
     bool is_dropped = privileges_drop(&err) == STATUS_OK;
+    (void)setsid();                  /* with the terminal of `sudo`, it could type into a shell of root */
+    (void)prctl(PR_SET_DUMPABLE, 0); /* it has the key, and jobs may run as the same user */
     (void)prctl(PR_SET_NAME, "chronos-network");
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* after the change of user, which clears it */
     while (take_order(&order, fds))

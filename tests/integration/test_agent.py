@@ -294,6 +294,7 @@ class WithOneNode(AgentCase):
         self.assertNotRegex(status, r"(Uid|Gid|Groups):.*\b0\b")
         self.assertRegex(status, r"CapPrm:\s0+\n")
         self.assertRegex(status, r"NoNewPrivs:\s1\n")
+        self.assertNotEqual(os.getsid(self.shared.network_pid()), os.getsid(self.shared.process.pid), "it has root's terminal")
 
     @unittest.skipIf(IS_SANITIZED, "sanitizers need memory")
     def test_an_idle_agent_has_4_mib(self):

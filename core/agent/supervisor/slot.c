@@ -279,7 +279,7 @@ void supervisor_look(struct supervisor_slot slot, const struct id *execution, ui
         ret->report.outcome = RUN_LOST;
         ret->report.reason = REASON_EXECUTOR_FAILED;
         ret->report.error = (struct bytes){vanished, sizeof vanished - 1};
-        ret->needs_store = ret->output_size > 0;
+        ret->needs_store = has_started && ret->output_size > 0; /* otherwise it may be that of another job */
     }
 }
 

@@ -146,19 +146,27 @@ static void cancel(struct supervisor *s, enum reason reason, int64_t grace_ms)
 
 /* --- events --- */
 
+static void take_cancel(struct supervisor *s, uint64_t reason)
+{
+    const struct run_assignment *a = s->given.assignment;
+    if (reason != REASON_NODE_LOSS)
+        cancel(s, reason != REASON_NONE && reason < REASON_COUNT ? (enum reason)reason : REASON_USER, a->grace_ms);
+    else if (!a->outlives_lease)
+        cancel(s, REASON_NODE_LOSS, a->lease_grace_ms);
+}
+
 static void take_orders(struct supervisor *s)
 {
-    const int64_t grace_ms = s->given.assignment->grace_ms;
     struct signalfd_siginfo signal;
     uint64_t kind, value;
     while (slot_read_order(&s->given.files, &kind, &value)) {
         if (kind == SLOT_EXTEND && s->given.lease_until_ms != 0 && (int64_t)value > s->given.lease_until_ms)
             s->given.lease_until_ms = (int64_t)value;
         else if (kind == SLOT_CANCEL)
-            cancel(s, value != REASON_NONE && value < REASON_COUNT ? (enum reason)value : REASON_USER, grace_ms);
+            take_cancel(s, value);
     }
     while (read(s->signals, &signal, sizeof signal) > 0)
-        cancel(s, REASON_SHUTDOWN, grace_ms);
+        cancel(s, REASON_SHUTDOWN, s->given.assignment->grace_ms);
 }
 
 /* Both return when they have work again. */

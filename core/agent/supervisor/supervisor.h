@@ -78,7 +78,8 @@ int supervisor_watch(struct supervisor_slot slot);
 /* The attempt is cancelled lease_grace_ms before `until_ms` (CLOCK_BOOTTIME), and killed then; it ends as RUN_LOST with
  * REASON_NODE_LOSS. A lease never gets shorter. No effect on an attempt without a lease, or with outlives_lease. */
 void supervisor_extend(int watch, int64_t until_ms);
-/* The attempt ends as RUN_CANCELLED with this reason, unless it succeeds first. The first reason stays. */
+/* The attempt ends as RUN_CANCELLED with this reason, unless it succeeds first. The first reason stays.
+ * REASON_NODE_LOSS acts like the end of a lease. */
 void supervisor_cancel(int watch, enum reason reason);
 
 enum supervisor_stage {

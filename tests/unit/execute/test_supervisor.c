@@ -210,6 +210,7 @@ static void a_new_keeper_reads_output_and_cancels(void **state)
     assignment.attempt++; /* the slot has the result of another attempt */
     look();
     assert_int_equal(seen.stage, SUPERVISOR_VANISHED);
+    assert_true(seen.output_size > 0 && !seen.needs_store);
 }
 
 static void the_timeout_kills_a_command_that_ignores_the_signal(void **state)
@@ -244,6 +245,27 @@ static void the_lease_ends_a_run_unless_it_is_extended(void **state)
     assignment.outlives_lease = true;
     await_end(start(1));
     assert_int_equal(seen.report.outcome, RUN_SUCCESS);
+}
+
+static void a_run_that_the_cluster_has_given_up_ends_as_at_the_end_of_its_lease(void **state)
+{
+    (void)state;
+    assignment.grace_ms = 3600 * 1000;
+    assignment.lease_grace_ms = 50;
+    configure("{\"command\":\"trap '' TERM; echo begun; sleep 600\"}");
+    int watch = start(0);
+    await_output();
+    supervisor_cancel(watch, REASON_NODE_LOSS);
+    await_end(watch);
+    assert_true(seen.report.outcome == RUN_LOST && seen.report.reason == REASON_NODE_LOSS);
+
+    assignment.outlives_lease = true;
+    configure("{\"command\":\"exec sleep 600\"}");
+    watch = start(0);
+    supervisor_cancel(watch, REASON_NODE_LOSS);
+    supervisor_cancel(watch, REASON_USER);
+    await_end(watch);
+    assert_true(seen.report.outcome == RUN_CANCELLED && seen.report.reason == REASON_USER);
 }
 
 static void a_killed_supervisor_has_vanished(void **state)
@@ -426,6 +448,7 @@ int main(void)
         cmocka_unit_test_setup(a_new_keeper_reads_output_and_cancels, reset),
         cmocka_unit_test_setup(the_timeout_kills_a_command_that_ignores_the_signal, reset),
         cmocka_unit_test_setup(the_lease_ends_a_run_unless_it_is_extended, reset),
+        cmocka_unit_test_setup(a_run_that_the_cluster_has_given_up_ends_as_at_the_end_of_its_lease, reset),
         cmocka_unit_test_setup(a_killed_supervisor_has_vanished, reset),
         cmocka_unit_test_setup(the_host_has_the_last_word, reset),
         cmocka_unit_test_setup(a_third_party_executor_runs_in_its_own_process, reset),
