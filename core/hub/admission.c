@@ -28,8 +28,17 @@ static void take_hello(struct agent *agent, const struct link_hello *hello)
     agent->beat.now_boot_ms = hello->now_boot_ms;
 }
 
-static bool take_open(struct hub *hub, struct agent *agent, struct bytes open)
+static bool keep_open(struct agent *agent, struct bytes open)
 {
+    buffer_init(&agent->open, LINK_HELLO_MAX);
+    if (open.size > 0)
+        buffer_append(&agent->open, open.data, open.size);
+    return agent->open.failed == STATUS_OK;
+}
+
+static bool take_open(struct hub *hub, struct agent *agent)
+{
+    const struct bytes open = buffer_bytes(&agent->open);
     for (uint32_t i = 0; i < open.size / LINK_OPEN_SIZE; i++) {
         struct link_attempt id = link_open_at(open, i);
         struct held *held = held_add(agent, &id);
@@ -38,6 +47,7 @@ static bool take_open(struct hub *hub, struct agent *agent, struct bytes open)
         hub->stats.attempts += !held->is_known;
         held->is_known = true;
     }
+    buffer_deinit(&agent->open);
     return true;
 }
 
@@ -50,7 +60,7 @@ void admission_begin(struct hub *hub, struct agent *agent, const struct link_mes
     take_hello(agent, &message->hello);
     if (agent->level < LINK_LEVEL - LINK_LEVELS_AHEAD)
         agent_refuse(hub, agent, LINK_REFUSED_LEVEL, "this agent is too old for the cluster; upgrade it");
-    else if (!agent->is_join && !take_open(hub, agent, message->hello.open))
+    else if (!agent->is_join && !keep_open(agent, message->hello.open))
         agent_refuse(hub, agent, LINK_REFUSED_BUSY, "this node is out of memory");
     else
         agent_wake(hub, agent);
@@ -156,7 +166,8 @@ static void announce(struct hub *hub, struct agent *agent, const struct host_row
         agent_refuse(hub, old, LINK_REFUSED_SUPERSEDED, "the host has a newer link");
     agent->serial = row->serial;
     agent_set_stage(hub, agent, AGENT_ANNOUNCING);
-    if (map_put(&hub->by_serial, &agent->serial, sizeof agent->serial, agent, NULL) == STATUS_OK)
+    if (map_put(&hub->by_serial, &agent->serial, sizeof agent->serial, agent, NULL) == STATUS_OK &&
+        take_open(hub, agent))
         lane_add(hub, LANE_PRESENCE, &agent->place);
     else
         agent_refuse(hub, agent, LINK_REFUSED_BUSY, "this node is out of memory");

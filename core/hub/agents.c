@@ -80,6 +80,7 @@ static void detach(struct hub *hub, struct agent *agent)
     agent_set_stage(hub, agent, AGENT_GONE);
     hub_queue_leave(&agent->place);
     hub_queue_leave(&agent->due);
+    buffer_deinit(&agent->open);
     while (agent->attempts.first != NULL)
         held_free(hub, OWNER_OF(agent->attempts.first, held, of_agent));
     if (agent->serial == 0)

@@ -5,9 +5,10 @@
 #include "hub/hub_internal.h"
 
 enum {
-    WALKED_MAX = 4 * LINK_OPEN_MAX, /* open host runs of one host, with those that wait */
-    LEASE_USEFUL_MS = 1500,         /* that a new attempt must have besides its grace period */
-    SMALL_ASSIGNMENT = 4096,        /* bytes; it is sent also while slow readers use up CHANNELS_UNSENT_MAX */
+    WALKED_MAX = 4 * LINK_OPEN_MAX,             /* open host runs of one host, with those that wait */
+    LEASE_USEFUL_MS = 1500,                     /* that a new attempt must have besides its grace period */
+    LEASE_GRACE_MAX_MS = HOST_LEASE_MAX_MS / 2, /* the lease of a node may be much longer than that of a host */
+    SMALL_ASSIGNMENT = 4096, /* bytes; it is sent also while slow readers use up CHANNELS_UNSENT_MAX */
 };
 
 static bool is_same(const struct link_attempt *a, const struct link_attempt *b)
@@ -87,6 +88,8 @@ static enum status load_assignment(struct hub *hub, const struct link_attempt *i
     status = runner_assignment(hub->config.runner, &run, id->number, &assignment, &memory, err);
     if (status == STATUS_OK) {
         assignment.is_on_all = rollout.is_all != 0;
+        if (assignment.lease_grace_ms > LEASE_GRACE_MAX_MS)
+            assignment.lease_grace_ms = LEASE_GRACE_MAX_MS;
         buffer_init(&cached->bytes, RUN_ASSIGNMENT_MAX);
         run_assignment_encode(&assignment, &cached->bytes);
         cached->lease_grace_ms = assignment.lease_grace_ms;
@@ -166,6 +169,8 @@ static bool compare(struct hub *hub, struct held *held)
     if (run.attempt != held->id.number || !(is_sent || (run.is_unanswered && held->is_known)))
         return false;
     held->is_granted = true;
+    if (is_sent)
+        held->assigned_stamp_ms = run.latest_start_ms - HOST_START_WITHIN_MS;
     held->is_stale = held->stage == HELD_OPEN && !held->is_known && !supply(hub, held, &run);
     if (held->is_known && run.cancel != REASON_NONE)
         cancel(hub, held, run.cancel);

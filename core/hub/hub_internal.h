@@ -39,6 +39,7 @@ struct agent {
     int64_t changes_ms; /* see agent_may_change */
     struct link_beat beat;
     struct hub_queue attempts;
+    struct buffer open; /* of its HELLO, until that is accepted: a stranger must not cost the work on them */
     uint32_t welcome_version;
     bool is_join, is_confirmed; /* of the JOIN or HELLO that is being judged */
     bool is_up;                 /* the state has had its number */
@@ -74,7 +75,8 @@ struct held {
     bool is_cancelled;
     bool has_output, is_output_broken; /* has_output: open in the runner, or stored */
     uint64_t output_size, stream_size;
-    int64_t progress_ms; /* while FETCHING */
+    int64_t assigned_stamp_ms; /* as cluster_now_ms; 0: not known */
+    int64_t progress_ms;       /* while FETCHING */
     struct run_report report;
     char *texts; /* of `report` */
 };

@@ -191,19 +191,28 @@ void reports_take(struct hub *hub, struct agent *agent, const struct link_report
     }
 }
 
+/* The clock of a host may be wrong, and the first start dates the whole round. */
+static int64_t plausible_start(const struct hub *hub, const struct held *held)
+{
+    const struct cluster *cluster = hub->config.cluster;
+    int64_t now_ms = cluster_wall_ms(cluster), started_ms = held->report.started_ms;
+    int64_t assigned_ms = now_ms - (cluster_now_ms(cluster) - held->assigned_stamp_ms);
+    if (started_ms != 0 && started_ms < assigned_ms)
+        started_ms = assigned_ms;
+    return started_ms < now_ms ? started_ms : now_ms;
+}
+
 void reports_encode(struct hub *hub, struct lane *lane, struct buffer *out)
 {
     struct host_report *items = malloc(HOST_BATCH_MAX * sizeof *items);
     struct hub_place *place;
-    int64_t now_ms = cluster_wall_ms(hub->config.cluster);
     uint32_t count = 0;
     for (size_t size = 0; items != NULL && size < BATCH_TEXTS_MAX && (place = lane_take(lane)) != NULL; count++) {
         const struct held *held = OWNER_OF(place, held, place);
         struct run_report *report = &items[count].report;
         items[count] =
             (struct host_report){held->agent->serial, held->stage == HELD_OPEN || held->has_output, held->report};
-        if (report->started_ms > now_ms) /* the clock of the host is ahead */
-            report->started_ms = now_ms;
+        report->started_ms = plausible_start(hub, held);
         size += report->error.size + report->output_head.size + report->output_tail.size;
     }
     if (count > 0)

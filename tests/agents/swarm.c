@@ -18,6 +18,7 @@ static const char usage[] =
     "  --once            do not call again\n"
     "  --hold            attempts run until `finish` or a cancel\n"
     "  --exit-code N     of each attempt\n"
+    "  --started-ms N    the start of each attempt, instead of the present time\n"
     "  --verbose         also print each welcome, assignment and refusal\n"
     "  --key, --machine, --boot, --journal TEXT   these derive from the text and the name\n"
     "  --claim NAME      the name in HELLO\n"
@@ -65,6 +66,7 @@ static void parse_options(int argc, char **argv)
         {"--level", .number = &swarm.level},
         {"--joined", .flag = &have_joined},
         {"--exit-code", .number = &swarm.exit_code},
+        {"--started-ms", .number = &swarm.started_ms},
         {"--once", .flag = &swarm.calls_once},
         {"--hold", .flag = &swarm.holds},
         {"--verbose", .flag = &swarm.is_verbose},

@@ -29,7 +29,7 @@ struct swarm_host {
 struct swarm {
     struct link_token token;
     const char *socket, *address, *claimed_name, *machine, *boot, *journal;
-    uint32_t level, exit_code;
+    uint32_t level, exit_code, started_ms;
     bool holds, is_verbose, calls_once, is_deaf;
     enum link_type flood; /* LINK_UNKNOWN: none */
     int epoll_fd;

@@ -99,11 +99,12 @@ static void greet(struct swarm *swarm, struct swarm_host *host)
 
 void swarm_host_report(const struct swarm *swarm, struct swarm_host *host, const struct held_attempt *held)
 {
-    struct link_report message = {.report = {.execution = held->attempt.run,
-                                             .attempt = held->attempt.number,
-                                             .kind = held->has_ended ? REPORT_FINISHED : REPORT_STARTED,
-                                             .started_ms = clock_system.wall_ms(NULL),
-                                             .exit_code = -1}};
+    struct link_report message = {
+        .report = {.execution = held->attempt.run,
+                   .attempt = held->attempt.number,
+                   .kind = held->has_ended ? REPORT_FINISHED : REPORT_STARTED,
+                   .started_ms = swarm->started_ms != 0 ? swarm->started_ms : clock_system.wall_ms(NULL),
+                   .exit_code = -1}};
     struct run_report *report = &message.report;
     if (held->has_ended && held->cancel_reason != 0) {
         report->outcome = RUN_CANCELLED;

@@ -6,6 +6,7 @@ import signal
 import socket
 import subprocess
 import tempfile
+import time
 import unittest
 from contextlib import ExitStack
 from pathlib import Path
@@ -48,7 +49,7 @@ def refusal(word, **options):
 class OneNode(TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.node = Node(config=LISTENS).start()
+        cls.node = Node(config=LISTENS + "scheduler: {grace: 1m}\nexecutors: {lease_timeout: 2m}\n").start()
         cls.addClassCleanup(cls.node.close)
 
     def test_a_round_runs_once_on_each_host(self):
@@ -57,6 +58,18 @@ class OneNode(TestCase):
             run = self.node.ended(run_on(self.node, "round", "round-*", all=True))
             self.assertEqual((run["status"], run["hosts"]["success"]), ("success", 20))
             self.assertEqual(swarm.reach(acknowledged=20).counts["assigned"], 20)
+
+    def test_a_movable_run_starts_although_the_grace_period_is_longer_than_the_lease_of_a_host(self):
+        with Swarm(token(self.node, "patient"), prefix="patient-") as swarm:
+            swarm.reach(up=1)
+            self.assertEqual(self.node.ended(run_on(self.node, "patient", "patient-*"))["status"], "success")
+
+    def test_a_clock_that_is_behind_does_not_date_a_run_back(self):
+        with Swarm(token(self.node, "slow"), prefix="slow-", started_ms=1000) as swarm:
+            swarm.reach(up=1)
+            before = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() - 1))
+            run = self.node.ended(run_on(self.node, "slow", "slow-*", all=True))
+            self.assertGreater(run["started_at"], before)
 
     def test_a_token_fixes_names_and_uses(self):
         word = token(self.node, "few", uses=1)
