@@ -57,6 +57,7 @@ mount_overlay() {
     mount -t overlay -o "lowerdir=$2,upperdir=$1/upper,workdir=$1/work" chronos-packages "$1/root" || return 1
     mounted="$1/root $mounted"
     rm -f "$1/root/usr/sbin/policy-rc.d" # images have it to prevent services from starting
+    rm -f "$1/root/etc/apt/apt.conf.d/docker-clean" # it deletes downloads that a later check installs
     rm -f "$1/root/var/lib/man-db/auto-update" # saves minutes for an index of all man pages
 }
 
