@@ -15,6 +15,7 @@ chronos_node_yaml_:
       tls: {cert_file: /etc/chronos/server.crt, key_file: /etc/chronos/server.key, ca_file: /etc/chronos/ca.crt}
   agents:
     address: "0.0.0.0:{{ chronos_agents_port }}"
+    public_address: ["{{ chronos_address_ }}:{{ chronos_agents_port }}"]
   auth: {tokens_file: /etc/chronos/tokens}
   secrets: {key_file: /etc/chronos/secrets.key}
   security: {strict: true}
