@@ -267,6 +267,12 @@ enum status hub_new(const struct hub_config *config, struct hub **ret, struct er
     return STATUS_OK;
 }
 
+/* False for an address that only says "listen everywhere". */
+static bool names_a_machine(const struct address *address)
+{
+    return address_is_callable(address) && strcmp(address->host, "0.0.0.0") != 0 && strcmp(address->host, "::") != 0;
+}
+
 static void find_own_addresses(struct hub *hub, uint16_t port)
 {
     const struct hub_config *config = &hub->config;
@@ -276,10 +282,10 @@ static void find_own_addresses(struct hub *hub, uint16_t port)
     if (config->public_address_count > 0 || address_split(config->address, &own) != NULL)
         return;
     own.port = port;
-    if (!address_is_callable(&own) && config->raft_advertise != NULL &&
-        address_split(config->raft_advertise, &raft) == NULL)
+    if (!names_a_machine(&own) && config->raft_advertise != NULL &&
+        address_split(config->raft_advertise, &raft) == NULL && names_a_machine(&raft))
         own = raft;
-    else if (!address_is_callable(&own))
+    else if (!names_a_machine(&own))
         own.kind = gethostname(own.host, sizeof own.host - 1) == 0 ? ADDRESS_NAME : own.kind;
     (void)snprintf(hub->own_addresses, sizeof hub->own_addresses, own.kind == ADDRESS_IPV6 ? "[%s]:%u" : "%s:%u",
                    own.host, port);
