@@ -15,6 +15,8 @@ static enum reason held_by(const struct open_run *run)
                        run->reason == REASON_EXECUTOR_FAILED || reason_is_team(run->reason);
     if (open_run_is_deferred(run))
         return REASON_OVERLAP; /* its node has it */
+    if (rollout_has_begun(run) && run->reason == REASON_WAITING)
+        return REASON_OVERLAP; /* for an unknown run on its host */
     return run->phase == PHASE_READY && run->started_ms == 0 && has_no_node ? run->reason : REASON_NONE;
 }
 
@@ -304,6 +306,31 @@ static enum status begin_at_once(struct apply *a, const struct job_spec *spec, s
     return begin_started(a, run, NULL);
 }
 
+/* A round on all hosts is never skipped for a round that runs, because the policy counts for each host. But a round
+ * that waits for locks has no hosts yet, so behind it the policy counts for the job. *ret NONE: it is not skipped. */
+static enum status judge_round(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                               const struct open_run *run, bool force, enum reason *ret)
+{
+    uint32_t count = 0, locked_out = 0;
+    *ret = marks->active >= JOB_CONCURRENT_MAX + JOB_WAITING_MAX ? REASON_QUEUE_FULL : REASON_NONE;
+    if (force || spec->rules.locks.size == 0 || run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL ||
+        run_keeps_turn(run) || (spec->concurrency != CONCURRENCY_FORBID && spec->concurrency != CONCURRENCY_QUEUE))
+        return STATUS_OK;
+    enum status status = list_open_runs(a, spec->serial, &count);
+    bool has_holder = false;
+    for (uint32_t i = 0; i < count && !status; i++) {
+        struct open_run other;
+        status = peek_open(a, &a->state->open_runs[i].execution, &other);
+        if (status || other.trigger == TRIGGER_BACKFILL || run_keeps_turn(&other))
+            continue;
+        has_holder |= rollout_has_begun(&other);
+        locked_out += other.phase == PHASE_READY;
+    }
+    if (has_holder && locked_out > 0)
+        *ret = REASON_OVERLAP;
+    return status;
+}
+
 enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
                       bool force, const struct placement_node *node)
 {
@@ -315,9 +342,10 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     const bool is_on_hosts =
         a->is_level_3 && spec->rules.hosts.size > 0 && !run->pinned && spec->rules.ping_grace_ms == 0;
     const bool is_forced = force;
-    if (is_on_hosts && spec->rules.on_all_hosts) { /* the policy counts for each host */
-        if (marks->active >= JOB_CONCURRENT_MAX + JOB_WAITING_MAX)
-            return begin_skipped(a, marks, run, REASON_QUEUE_FULL, NULL);
+    if (is_on_hosts && spec->rules.on_all_hosts) {
+        status = judge_round(a, spec, marks, run, force, &skipped_as);
+        if (status || skipped_as != REASON_NONE)
+            return status ? status : begin_skipped(a, marks, run, skipped_as, NULL);
         force = true;
     }
     if (!force && run->pinned && run->node[0] != '\0' && lane_matters(spec, marks))

@@ -161,6 +161,8 @@ static enum status stop_run(struct apply *a, const struct id *execution, const c
 {
     struct open_run run;
     enum status status = need_open(a, execution, &run);
+    if (!status && rollout_has_begun(&run))
+        return rollout_halt(a, execution, REASON_QUARANTINED, false);
     if (status || (is_under_way(&run) && (run.phase == PHASE_RUNNING || strcmp(run.node, node) == 0)))
         return status;
     if (is_under_way(&run)) {

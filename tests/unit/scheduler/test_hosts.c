@@ -403,6 +403,119 @@ static void old_rounds_shrink_and_expire(void **state)
     world_free(w);
 }
 
+/* --- with other features --- */
+
+static double fencing_number_of(struct world *w, const struct id *run)
+{
+    cJSON *json = text_of(w->f, run);
+    const double number = cJSON_GetNumberValue(cJSON_GetObjectItem(json, "fencing_number"));
+    cJSON_Delete(json);
+    return number;
+}
+
+static void a_moved_run_gets_a_higher_fencing_number(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "web-*", false);
+    spec.rules.locks = TEXTS("l");
+    const struct id run = world_trigger(w, world_create(w, spec), NULL);
+    const double first = fencing_number_of(w, &run);
+    set_presence(w, 1, PRESENCE_LOST);
+    assert_member(w, &run, "host", "web-2");
+    assert_true(fencing_number_of(w, &run) > first);
+}
+
+static void rounds_do_not_pile_up_behind_their_own_lock(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    spec.schedules[0] = "* * * * *";
+    spec.rules.locks = TEXTS("l");
+    const uint64_t job = world_create(w, spec);
+    world_pass(w, 10 * MINUTE);
+    const struct job_marks marks = marks_of(w->f, job);
+    assert_int_equal(marks.active, 2);
+    assert_ended(w->f, &marks.newest, RUN_SKIPPED, "overlap");
+}
+
+static void runs_do_not_pile_up_behind_an_unknown_one(void **state)
+{
+    struct world *w = *state;
+    struct job_spec one = host_job("one", "web-1", false), all = host_job("all", "web-1", true);
+    one.schedules[0] = all.schedules[0] = "* * * * *";
+    const uint64_t jobs[] = {world_create(w, one), world_create(w, all)};
+    world_pass(w, MINUTE);
+    assert_int_equal(world_report(w, 0, 2, REPORT_STARTED, RUN_PENDING, ""), STATUS_OK);
+    set_presence(w, 1, PRESENCE_LOST);
+    set_presence(w, 1, PRESENCE_UP);
+    world_pass(w, 10 * MINUTE);
+    for (int i = 0; i < 2; i++) {
+        const struct job_marks marks = marks_of(w->f, jobs[i]);
+        assert_int_equal(marks.active, 1);
+        assert_ended(w->f, &marks.newest, RUN_SKIPPED, "overlap");
+    }
+}
+
+static void a_run_that_never_starts_ends_without_a_timeout(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    spec.timeout_ms = 0;
+    const struct id run = world_trigger(w, world_create(w, spec), NULL);
+    assert_int_equal(world_report(w, sent_to(w, 1), 1, REPORT_STARTED, RUN_PENDING, ""), STATUS_OK);
+    world_pass(w, (int64_t)HOST_UNKNOWN_HOURS * HOUR + HOST_GRACE_MS);
+    end_on(w, 1, RUN_SUCCESS);
+    assert_ended(w->f, &run, RUN_FAILED, "");
+    assert_int_equal(rollout_of(w, &run).counts[RUN_LOST], 5);
+}
+
+/* Its runs on nodes have crashed them, after an edit. */
+static void a_quarantine_stops_a_round(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    spec.rules.at_once = 1;
+    const uint64_t job = world_create(w, spec);
+    const struct id run = world_trigger(w, job, NULL);
+    for (uint8_t crash = 1; crash <= JOB_STRIKES_MAX; crash++) {
+        struct buffer command = command_buffer();
+        strike_encode(
+            &(struct strike){.crash = {{crash}}, .executor = "shell", .node = "n1", .job_count = 1, .jobs = &job},
+            &command);
+        assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    }
+    end_on(w, 1, RUN_SUCCESS);
+    assert_int_equal(w->sent_count, 0);
+    assert_ended(w->f, &run, RUN_CANCELLED, "quarantined");
+}
+
+static uint64_t history_bytes(struct world *w)
+{
+    struct state_view view;
+    OK(state_view_begin(w->f->state, &view, &failure));
+    const uint64_t bytes = state_executions_bytes(&view);
+    state_view_end(&view);
+    return bytes;
+}
+
+static void old_rounds_count_for_the_size_of_the_history(void **state)
+{
+    struct world *w = *state;
+    char output[2048] = "";
+    memset(output, '#', sizeof output - 1);
+    const uint64_t job = world_create(w, host_job("a", "*", true));
+    for (int i = 0; i <= ROLLOUT_ROUNDS_KEPT; i++) {
+        (void)world_trigger(w, job, NULL);
+        assert_int_equal(world_report(w, 0, 6, REPORT_FINISHED, RUN_FAILED, output), STATUS_OK);
+    }
+    const uint64_t before = history_bytes(w);
+    world_pass(w, 0);
+    assert_true(history_bytes(w) >= before + 6 * sizeof output);
+    world_check(w);
+    world_pass(w, INT64_C(74) * HOUR);
+    assert_int_equal(history_bytes(w), 0);
+}
+
 /* --- limits --- */
 
 static struct bytes repeated(const char *text, size_t count)
@@ -702,6 +815,12 @@ int main(void)
         CASE(deletion_and_restore_end_a_round),
         CASE(hosts_that_are_lost_together_are_one_message),
         cmocka_unit_test(old_rounds_shrink_and_expire),
+        CASE(a_moved_run_gets_a_higher_fencing_number),
+        CASE(rounds_do_not_pile_up_behind_their_own_lock),
+        CASE(runs_do_not_pile_up_behind_an_unknown_one),
+        CASE(a_run_that_never_starts_ends_without_a_timeout),
+        CASE(a_quarantine_stops_a_round),
+        CASE(old_rounds_count_for_the_size_of_the_history),
         CASE(sizes_have_limits),
         CASE(an_ended_token_makes_space),
         CASE(waits_have_limits),

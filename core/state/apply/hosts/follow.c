@@ -14,7 +14,7 @@ int64_t host_run_deadline(const struct rollout *r, const struct host_run *run)
 {
     if (r->plan.timeout_ms > 0 && r->plan.timeout_ms < INT64_MAX / 2)
         return run->latest_start_ms + r->plan.timeout_ms + HOST_GRACE_MS;
-    return run->phase == HOST_UNKNOWN ? r->a->now_ms + INT64_C(3600000) * HOST_UNKNOWN_HOURS : 0;
+    return run->phase != HOST_RUNNING ? r->a->now_ms + INT64_C(3600000) * HOST_UNKNOWN_HOURS : 0;
 }
 
 void host_run_assign(struct rollout *r, struct host_run *run, const struct host_row *host)

@@ -41,8 +41,8 @@ enum status lane_wake(struct rollout *r, uint32_t host)
     return status || !has_waiting ? status : ask_for_visit(r->a, host, (uint64_t)r->row.serial);
 }
 
-/* Why a run that has others in its way does not wait for them. An unknown run is about to be reported, and one that is
- * coming may never start, so neither overlaps. */
+/* Why a run that has others in its way does not wait for them. A run that is coming may never start, so it does not
+ * overlap. An unknown one may be about to be reported, so one run waits for it. */
 static enum reason skipped_as(const struct rollout *r, const struct lane_count *c)
 {
     if (c->entries[LANE_WAITING] >= JOB_WAITING_MAX)
@@ -53,7 +53,9 @@ static enum reason skipped_as(const struct rollout *r, const struct lane_count *
     case CONCURRENCY_ALLOW:
         return REASON_MAX_CONCURRENT;
     case CONCURRENCY_FORBID:
-        return c->entries[LANE_ADMITTED] > 0 ? REASON_OVERLAP : REASON_NONE;
+        return c->entries[LANE_ADMITTED] > 0 || (c->entries[LANE_UNKNOWN] > 0 && c->entries[LANE_WAITING] > 0)
+                   ? REASON_OVERLAP
+                   : REASON_NONE;
     case CONCURRENCY_QUEUE:
         return c->entries[LANE_WAITING] > 0 ? REASON_OVERLAP : REASON_NONE;
     default:

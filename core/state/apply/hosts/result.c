@@ -65,7 +65,9 @@ enum status rollout_keep_attempt(struct rollout *r, const struct host_run *one)
     if (status)
         return or_absent(status);
     add_attempt(r, &run, one);
-    return save_open(r->a, &run);
+    if (run.extras.fencing_number != 0) /* the run keeps its locks, but the next attempt is a new holder */
+        status = next_fencing_number(r->a, &run.extras.fencing_number);
+    return status ? status : save_open(r->a, &run);
 }
 
 /* --- the end --- */
