@@ -552,6 +552,15 @@ static void warn_of_crowd(struct parsing *p)
                          SCHEDULER_CROWD);
 }
 
+static void warn_of_spread(struct parsing *p)
+{
+    int64_t first_ms, second_ms;
+    if (p->job->spec.rules.spread_ms > 0 && schedule_next(p->schedule, p->defaults->now_ms, &first_ms) &&
+        schedule_next(p->schedule, first_ms, &second_ms) && p->job->spec.rules.spread_ms > second_ms - first_ms)
+        job_warnings_add(&p->job->warnings, "/rollout/spread",
+                         "is longer than the time between two due times, so runs will overlap");
+}
+
 static void parse(struct parsing *p)
 {
     int64_t after_last_day_ms = 0;
@@ -587,6 +596,7 @@ static void parse(struct parsing *p)
         rules_warn_unused(p->schedule, p->job);
         bounds_warn_of_last_day(p->schedule, after_last_day_ms, p->job);
         warn_of_crowd(p);
+        warn_of_spread(p);
         config_warn_sandbox(job_has_hosts(p->input) ? NULL : p->defaults->runner, p->config, p->job);
     }
     if (p->fields.errors->count == 0 && !p->no_memory && !is_elsewhere)

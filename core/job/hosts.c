@@ -58,6 +58,19 @@ static void write_placement(const struct job_spec *spec, struct bytes tags, stru
     json_object_end(out);
 }
 
+/* The scheduler sends no messages about a job with this tag, so it must not be copied to an ordinary one. */
+static void check_silencing_tag(const struct fields *document, const struct job_spec *spec)
+{
+    const struct fields tags = {field_get(document, "tags"), "/tags", document->errors};
+    const char *value = cJSON_GetStringValue(field_get(&tags, "chronosctl"));
+    const bool is_temporary = strstr(spec->name, "host-run-") != NULL && spec->schedule_count == 1 &&
+                              strcmp(spec->schedules[0], "@manually") == 0;
+    if (value != NULL && strcmp(value, "host-run") == 0 && !is_temporary)
+        field_refuse(
+            &tags, "chronosctl",
+            "\"host-run\" is for the jobs of chronosctl host run, which send no notifications; remove the tag");
+}
+
 void hosts_read_placement(const struct fields *document, const struct job_defaults *defaults, struct job_document *job,
                           struct json_writer *out)
 {
@@ -70,6 +83,7 @@ void hosts_read_placement(const struct fields *document, const struct job_defaul
     if (defaults->feature_level < 3)
         field_refuse(&placement, "hosts", JOB_NEEDS_LEVEL_3);
     fields_check_known(&placement, known, nothing);
+    check_silencing_tag(document, spec);
     read_patterns(&placement, "hosts", patterns);
     tag_texts_read(&placement, "tags", NODE_TAGS_MAX, tags);
     scope_texts_read(&placement, scope);

@@ -60,15 +60,19 @@ class HostsTest(TestCase):
             self.ask("GET", f"hosts?{query}", status=400)
 
     def test_tokens_edits_and_their_audit(self):
-        for field, value in (("name", "a b"), ("names", "a/b"), ("uses", 0), ("expires_in", "soon"), ("for", ["web"]), ("tag", {})):
+        for field, value in (("name", "a b"), ("names", "a/b"), ("names", 300 * "a"), ("names", ""), ("uses", 0), ("expires_in", "soon"), ("for", ["web"]), ("tag", {})):
             self.problem(self.node.post("/api/v1/host-tokens", {"name": "bad", field: value}), 422, "INVALID", field=f"/{field}")
         self.ask("POST", "host-tokens", {"name": "web"}, 409)
-        made = self.ask("POST", "host-tokens", {"name": "new", "uses": 2, "tags": {"a": "1", "b": "2"}}, 201)
+        answer = self.node.post("/api/v1/host-tokens", {"name": "new", "uses": 2, "tags": {"a": "1", "b": "2"}})
+        self.assertEqual((answer.status, answer.headers.get("cache-control")), (201, "no-store"))
+        made = answer.json
         for name in ("new-1", "new-2"):
             self.addCleanup(Agent(name).join(made["token"]).close)
         listed = {one["name"]: one for one in self.ask("GET", "host-tokens")["host_tokens"]}["new"]
         self.assertEqual((listed["state"], listed["uses_left"], listed["hosts"], listed), ("used", 0, 2, self.ask("GET", "host-tokens/new")))
         self.assertEqual([(entry["count"], sorted(entry["hosts"])) for entry in self.ask("GET", "attention")["lost_hosts"]], [(2, ["new-1", "new-2"])])
+        self.ask("PATCH", "hosts/new-2", {"draining": True})
+        self.assertEqual([self.node.metric(f'chronos_hosts{{status="{status}"}}') for status in ("up", "lost", "draining")], [3, 2, 0])
 
         self.ask("POST", "jobs", job("lost", placement={"hosts": "new-1", "all": True}), 201)
         run = self.node.trigger("lost")["id"]
@@ -96,11 +100,16 @@ class HostsTest(TestCase):
                               ("/placement/for", {"placement": {"for": WEB}}), ("/rollout", {"placement": "all", "rollout": {"first": 1}}),
                               ("/rollout/first", {"placement": {"hosts": "*"}, "rollout": {"first": 1}}),
                               ("/rollout/at_once", {"rollout": {"at_once": "101%"}}), ("/rollout/stop_after", {"rollout": {"stop_after": 0}}),
+                              ("/tags/chronosctl", {"tags": {"chronosctl": "host-run"}}),
+                              ("/tags/chronosctl", {"tags": {"chronosctl": "host-run"}, "name": "host-run-1", "schedule": "@daily"}),
                               ("/rollout/atonce", {"rollout": {"atonce": 1}}), ("/placement", {"command": None, "ping": {"grace": "1m"}})):
-            self.problem(self.node.post("/api/v1/jobs", job("bad", **fields)), 422, "INVALID", field=field)
+            self.problem(self.node.post("/api/v1/jobs", {**job("bad"), **fields}), 422, "INVALID", field=field)
         for count, status in ((HOST_PATTERNS_MAX, 200), (HOST_PATTERNS_MAX + 1, 422)):
             self.ask("POST", "jobs?dry_run=true", job("wide", placement={"hosts": [f"web-{i}" for i in range(count)]}), status)
         for words, fields in (("no host matches", {"placement": {"hosts": ["*"], "tags": {"role": "mail"}}}), ("allows", {"user": "postgres"}),
+                              ('matches "wbe-2" and 1 more', {"placement": {"hosts": ["web-1", "wbe-2", "db-*", "bd-*"], "all": True}}),
+                              ("between two due times", {"schedule": "@every 20s", "rollout": {"spread": "10m"}}),
+                              ("within the scope", {"placement": {"hosts": "db-1", "for": WEB}}),
                               ("start together", {"rollout": {"stop_after": 1}})):
             self.assertIn(words, str(self.ask("POST", "jobs?dry_run=true", job("odd", **fields))["warnings"]))
 
@@ -148,8 +157,9 @@ class HostsTest(TestCase):
         self.ask("PATCH", "jobs/own", {"placement": {"for": None}}, 403, "editor")
         self.ask("POST", "jobs", job("x-any"), 403, "prefix")
         self.ask("POST", "jobs", job("x-any", placement={"hosts": "*", "for": WEB}), 403, "prefix")
-        warnings = [self.ask("POST", "jobs?dry_run=true", job("probe", tags=WEB, placement={"hosts": name}), caller="web")["warnings"] for name in ("vault", "none")]
-        self.assertEqual(warnings[0], warnings[1])
+        warnings = [self.ask("POST", "jobs?dry_run=true", job("probe", tags=WEB, placement={"hosts": ["web-1", name]}), caller="web")["warnings"][0].replace(name, "")
+                    for name in ("vault", "vau*", "absent")]
+        self.assertEqual(warnings, 3 * warnings[:1])
 
     def test_the_job_of_an_administrator_runs_only_its_own_config(self):
         """The team wrote the first version, and the job stays in its scope."""

@@ -52,7 +52,8 @@ static void on_applied(struct operation *operation, const struct outcome *outcom
         return;
     }
     if (type->answer != NULL)
-        answer_json(change->api, operation->token, type->http_status, &body, NULL);
+        answer_json(change->api, operation->token, type->http_status, &body,
+                    change->secret[0] != '\0' ? "Cache-Control: no-store\r\n" : NULL);
     else
         answer_empty(change->api, operation->token, type->http_status, NULL);
     operation_end(operation);

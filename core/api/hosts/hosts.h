@@ -9,7 +9,8 @@
 void hosts_append_counts(const struct api *api, const struct scope *scope, struct buffer *out);
 /* Appends `,"lost_hosts":[...]` likewise. Hosts that were lost together are one entry. */
 void hosts_append_lost(const struct api *api, const struct scope *scope, struct buffer *out);
-/* Warns if no host can run the job, whose placement the caller may use. `team` may be NULL. */
+/* Warns if no host can run the job, or one of its names matches none. The caller may use its placement. `team` may be
+ * NULL. */
 void hosts_warn(const struct api *api, const struct job_document *job, const struct team *team,
                 struct job_warnings *warnings);
 

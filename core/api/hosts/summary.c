@@ -1,6 +1,7 @@
 /* Counts and warnings from the table of hosts in memory. */
 #include "api/hosts/hosts.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -92,10 +93,60 @@ void hosts_append_lost(const struct api *api, const struct scope *scope, struct 
 /* How near the best host comes to running the job. */
 enum fit { FIT_NONE, FIT_PLACEMENT, FIT_EXECUTOR, FIT_ALL };
 
+static bool is_for(const struct job_rules *rules, struct bytes host_scopes)
+{
+    return rules->hosts_for.size == 0 || host_serves_scope(host_scopes, rules->hosts_for);
+}
+
+static bool is_cheap_to_compare(const struct host_table *table, const struct job_rules *rules)
+{
+    return (uint64_t)table->entries.count * texts_count(rules->hosts) <= COMPARISONS_MAX;
+}
+
+/* Also true if that cannot be found out. */
+static bool has_host(const struct api *api, struct state_view *view, const struct job_rules *rules, const char *pattern)
+{
+    const struct host_entry *host;
+    struct host_row row;
+    struct error ignored;
+    if (host_name_is_valid(pattern)) {
+        const enum status status = state_find_host(view, pattern, &row, &ignored);
+        return status == STATUS_OK ? is_for(rules, row.scopes) : status != STATUS_NOT_FOUND;
+    }
+    if (!is_cheap_to_compare(&api->indexes.hosts, rules))
+        return true;
+    for (uint32_t cursor = 0; (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
+        if (host_pattern_matches(pattern, host->name) && is_for(rules, host->scopes))
+            return true;
+    return false;
+}
+
+/* A run would succeed without the host whose name is misspelled. True: it has warned. */
+static bool warn_of_names(const struct api *api, const struct job_rules *rules, struct job_warnings *warnings)
+{
+    struct state_view view;
+    struct error ignored; /* the change fails too, and says why */
+    const char *first = NULL;
+    char more[32] = "";
+    uint32_t count = 0;
+    if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
+        return false;
+    for (const char *pattern = NULL; (pattern = texts_next(rules->hosts, pattern)) != NULL;)
+        if (!has_host(api, &view, rules, pattern) && count++ == 0)
+            first = pattern;
+    state_view_end(&view);
+    if (count > 1)
+        (void)snprintf(more, sizeof more, " and %u more", count - 1);
+    if (first != NULL)
+        job_warnings_add(warnings, "/placement/hosts",
+                         "no host matches \"%s\"%s%s; compare it with chronosctl host list", first, more,
+                         rules->hosts_for.size > 0 ? " within the scope in placement.for" : "");
+    return first != NULL;
+}
+
 static enum fit fit_of(const struct host_entry *host, const struct job_spec *spec, const char *user)
 {
-    if (!host_patterns_match(spec->rules.hosts, host->name) ||
-        (spec->rules.hosts_for.size > 0 && !host_serves_scope(host->scopes, spec->rules.hosts_for)))
+    if (!host_patterns_match(spec->rules.hosts, host->name) || !is_for(&spec->rules, host->scopes))
         return FIT_NONE;
     for (uint32_t i = 0; i < spec->node_tag_count; i++)
         if (!texts_have(host->tags, spec->node_tags[i]))
@@ -109,7 +160,7 @@ static enum fit best_fit(const struct host_table *table, const struct job_spec *
 {
     const struct host_entry *host;
     enum fit best = FIT_NONE;
-    if ((uint64_t)table->entries.count * texts_count(spec->rules.hosts) > COMPARISONS_MAX)
+    if (!is_cheap_to_compare(table, &spec->rules))
         return FIT_ALL;
     for (uint32_t cursor = 0; best != FIT_ALL && (host = map_next(&table->entries, &cursor)) != NULL;) {
         const enum fit fit = fit_of(host, spec, user);
@@ -130,7 +181,7 @@ void hosts_warn(const struct api *api, const struct job_document *job, const str
     if (config != NULL && user == NULL && team != NULL && team->user[0] != '\0')
         user = team->user;
     const enum fit fit = best_fit(&api->indexes.hosts, spec, user);
-    if (fit == FIT_NONE)
+    if (!warn_of_names(api, &spec->rules, warnings) && fit == FIT_NONE)
         job_warnings_add(warnings, "/placement", "no host matches; compare it with chronosctl host list");
     else if (fit == FIT_PLACEMENT)
         job_warnings_add(warnings, "/executor", "no matching host has \"%s\" in its agent.yaml", spec->executor);

@@ -21,9 +21,19 @@ void host_metrics_count(struct api *api, const struct state_change *change)
         api->monitoring->host_runs_by_status[change->status]++;
 }
 
-static void write_census(const struct api *api, struct buffer *out)
+static void write_hosts(const struct api *api, struct buffer *out)
 {
     static const char name[] = "chronos_hosts";
+    static const struct scope all;
+    struct host_counts counts;
+    host_table_count(&api->indexes.hosts, &all, &counts);
+    metrics_head(out, name, "gauge", "Hosts of the cluster, by status.");
+    for (int i = 0; i < HOST_STATE_COUNT; i++)
+        sample(out, name, "status", host_state_names[i], counts.of[i]);
+}
+
+static void write_open_runs(const struct api *api, struct buffer *out)
+{
     struct host_census census;
     struct state_view view;
     struct error err;
@@ -36,11 +46,6 @@ static void write_census(const struct api *api, struct buffer *out)
         LOG_WARN("the metrics of hosts cannot be read", LOG_ERROR_FIELD(&err));
         return;
     }
-    metrics_head(out, name, "gauge", "Hosts of the cluster, by status.");
-    sample(out, name, "status", "up", (uint64_t)(census.hosts - census.lost - census.draining - census.paused));
-    sample(out, name, "status", "lost", (uint64_t)census.lost);
-    sample(out, name, "status", "draining", (uint64_t)census.draining);
-    sample(out, name, "status", "paused", (uint64_t)census.paused);
     gauge(out, "chronos_open_host_runs", "Host runs that have not ended.", census.open_runs);
 }
 
@@ -73,7 +78,8 @@ static void write_links(const struct api *api, struct buffer *out)
 
 void host_metrics_write(const struct api *api, struct buffer *out)
 {
-    write_census(api, out);
+    write_hosts(api, out);
+    write_open_runs(api, out);
     write_ends(api, out);
     write_links(api, out);
 }

@@ -1,5 +1,4 @@
-/* The metrics of hosts, and of this node's links to their agents. No series is about a single host, and the cost does
- * not depend on their number. Loop thread. */
+/* The metrics of hosts, and of this node's links to their agents. No series is about a single host. Loop thread. */
 #ifndef CHRONOS_API_MONITORING_HOST_METRICS_H
 #define CHRONOS_API_MONITORING_HOST_METRICS_H
 
@@ -9,7 +8,7 @@
 void host_metrics_count(struct api *api, const struct state_change *change);
 
 /* Appends all series, also on a node that takes no agents. If the state cannot be read, logs that and leaves out the
- * counts of hosts and of open host runs. */
+ * count of open host runs. */
 void host_metrics_write(const struct api *api, struct buffer *out);
 
 #endif

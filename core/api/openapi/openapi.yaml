@@ -522,7 +522,7 @@ routes:
     "200": HostKey
   POST /api/v1/host-key/rotate:
     id: rotateHostKey
-    summary: Replace the key that agents pin
+    summary: Replace the key that agents pin. A retry replaces it again
     "200": HostKey
     refuses: 409
   GET /api/v1/executions/{execution}/hosts:
