@@ -62,12 +62,14 @@ class HostsTest(CtlCase):
         self.assertEqual(job["placement"], {"hosts": ["web-*"], "all": True})
         self.assertEqual((job["rollout"]["at_once"], job["rollout"]["stop_after"]), ("10%", 2))
         self.assertIn("2", self.out(*from_guide("job explain rotate")))
+        self.assertIn('no host "wbe-07"', self.err("job", "explain", "rotate", "--host", "wbe-07", code=NOT_FOUND))
         file = self.file("jobs.yaml", self.out("job", "export"))
         self.out("job", "diff", "-f", file)
         self.assertIn("does not allow its user or executor on web-[06-08]",
                       self.out("job", "check", "-f", self.file("ann.yaml", self.out("job", "export").replace("root", "ann")), code=REFUSED))
         self.out("job", "update", "rotate", "--user", getpass.getuser(), "--command", "echo rotated", "--at-once", "2")
         self.assertIn("web-[06-08] (3 hosts): success\n  rotated\n", self.out("job", "trigger", "rotate", "--wait"))
+        self.assertIn("On web-07 the run has the status success", self.out(*from_guide("job explain rotate")))
 
     def test_placement_flags_keep_a_job_on_its_hosts(self):
         self.out("job", "create", "--name", "one", "--schedule", "@manually", "--command", "echo here", "--hosts", "web-07")
@@ -90,7 +92,9 @@ class HostsTest(CtlCase):
         self.assertEqual(self.out("host", "run", "*", "-o", "name", "--", ON_07, code=RUN_FAILED), "web-07\n")
         run = json.loads(self.out("host", "run", "*", "-o", "json", "--", "seq 5000"))
         self.assertEqual([(group["count"], group["output"].split()) for group in run["outputs"]], [(3, [str(n + 1) for n in range(5000)])])
-        self.assertIn('no host matches "wbe-07"', self.ctl("host", "run", "web-06,wbe-07", "--", "true", code=NOT_FOUND)[1])
+        ran = self.node.work / "ran"
+        self.assertIn('no host matches "wbe-07"', self.err("host", "run", "web-06,wbe-07", "--", "touch", str(ran), code=NOT_FOUND))
+        self.assertFalse(ran.exists())
         self.assertIn('no host matches "db-*"', self.err("host", "run", "db-*", "--", "true", code=NOT_FOUND))
         self.assertIn("more than 100 names", self.err("host", "run", "web-[1-101]", "--", "true", code=USAGE))
         self.assertIn("write --", self.err("host", "run", "web-06", "web-07", "true", code=USAGE))
@@ -117,6 +121,9 @@ class HostsTest(CtlCase):
             call(editor, "host", "run", "*", "--", "true", code=NOT_FOUND)
             call(secret, "host", "edit", "web-1", "--for", "team=web")
             self.assertEqual(call(editor, "host", "run", "*", "--", "echo", "mine"), "web-1: success\n  mine")
+            unscoped = call(secret, "token", "create", "bob", "--role", "editor")
+            call(unscoped, "host", "run", "*", "--", "true", code=REFUSED)
+            self.assertEqual(call(unscoped, "host", "run", "*", "--for", "team=web", "--", "true"), "web-1: success")
         self.assertEqual(call(secret, "job", "list", "-o", "name"), "")
 
     def test_host_run_sends_no_notification(self):
@@ -160,6 +167,9 @@ class HostsTest(CtlCase):
         self.create("steps", f"echo started; until [ -e {gate} ]; do sleep 0.05; done; rm {gate}; echo done", "--at-once", "1")
         run = self.trigger("steps")
         first = wait_for(lambda: self.out("run", "hosts", run, "--status", "running", "-o", "name").strip(), "the first host")
+        for change in ("pause set steps", "job disable steps", "job update steps --command true"):
+            self.assertIn(f"2 more hosts can start; to stop that: chronosctl run pause {run}", self.ctl(*change.split())[1])
+        self.out("pause", "delete", "--all")
         self.assertIn("; paused", self.out(*from_guide("run pause", RUN=run)))
         with subprocess.Popen([str(CTL), "-s", self.server, "run", "output", run, "--host", first, "-f"], stdout=subprocess.PIPE) as follower:
             self.addCleanup(follower.kill)
@@ -199,6 +209,12 @@ class HostsTest(CtlCase):
         self.out(*from_guide("web-07 --undo"))
         self.assertEqual(self.out("host", "list", "--status", "up", "-o", "name").split(), NAMES)
         self.assertIn('no host matches "wbe-07"', self.err("host", "drain", "web-06", "wbe-07", code=NOT_FOUND))
+
+    def test_a_rotation_with_an_unknown_outcome_is_not_repeated(self):
+        unknown = (504, {"Content-Type": "application/problem+json"}, b'{"code": "OUTCOME_UNKNOWN", "detail": "the leader changed"}')
+        with Receiver(lambda path, nth: unknown if nth == 1 else (200, {}, b"{}")) as server:
+            self.err("host", "key", "rotate", server=server.url, code=REFUSED)
+            self.assertEqual([request[:2] for request in server.received], [("POST", "/api/v1/host-key/rotate")])
 
     def test_revoking_a_token_offers_to_remove_its_hosts(self):
         self.joined("db-1", self.out("host", "token", "create", "db", "--uses", "2", "-o", "name").strip())

@@ -7,6 +7,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
+#include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
@@ -64,9 +65,11 @@ static int ask_again(struct invocation *invocation, const char *reference, const
     return code;
 }
 
-/* For a job without a schedule. */
+/* Or about the time `before` of *answer, if that is later. */
 static int ask_about_newest_run(struct invocation *invocation, const char *reference, cJSON **answer)
 {
+    const cJSON *first = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(*answer, "answers"), 0);
+    int64_t due_ms, run_ms;
     struct buffer path;
     cJSON *list;
     api_path(&path, "jobs", reference, "/executions");
@@ -77,12 +80,16 @@ static int ask_about_newest_run(struct invocation *invocation, const char *refer
         return code;
     }
     const cJSON *run = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(list, "executions"), 0);
-    code = ask_again(invocation, reference, member_string(run, "scheduled_time"), answer);
+    const bool is_due_later =
+        member_time(first, "before", &due_ms) && (!member_time(run, "scheduled_time", &run_ms) || run_ms < due_ms);
+    code = ask_again(invocation, reference,
+                     is_due_later ? member_string(first, "before") : member_string(run, "scheduled_time"), answer);
     cJSON_Delete(list);
     return code;
 }
 
-/* Without a time, the question is about the latest one at which the job was due. */
+/* Without a time, the question is about the latest one at which the job was due. For a job without a schedule, and for
+ * a host, a triggered run counts too. */
 static int ask_about_latest(struct invocation *invocation, const char *reference, cJSON **ret)
 {
     char at[TIME_TEXT_SIZE];
@@ -92,8 +99,20 @@ static int ask_about_latest(struct invocation *invocation, const char *reference
         return code;
     const cJSON *first = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(*ret, "answers"), 0);
     const char *before = member_string(first, "before");
-    return before != NULL || member_string(first, "after") != NULL ? ask_again(invocation, reference, before, ret)
-                                                                   : ask_about_newest_run(invocation, reference, ret);
+    if (arguments_has(&invocation->arguments, "host") || (before == NULL && member_string(first, "after") == NULL))
+        return ask_about_newest_run(invocation, reference, ret);
+    return ask_again(invocation, reference, before, ret);
+}
+
+/* An answer without a run says nothing about the host, so a misspelled name would pass. */
+static int check_host(struct invocation *invocation, const cJSON *answer)
+{
+    const char *host = arguments_text(&invocation->arguments, "host");
+    const cJSON *one;
+    cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(answer, "answers"))
+        if (member_string(one, "execution") != NULL)
+            return EXIT_CODE_OK;
+    return host != NULL ? host_call(invocation, "GET", "hosts", host, NULL, NULL, NULL) : EXIT_CODE_OK;
 }
 
 /* --- runs that wait now --- */
@@ -288,7 +307,8 @@ static int run_job_explain(struct invocation *invocation)
                             : ask_about_latest(invocation, reference, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    if (text == NULL)
+    code = check_host(invocation, answer);
+    if (code == EXIT_CODE_OK && text == NULL)
         code = add_waiting(invocation, reference, answer);
     if (code == EXIT_CODE_OK)
         code = show_answer(invocation, answer);

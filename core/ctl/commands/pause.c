@@ -8,6 +8,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
@@ -116,6 +117,8 @@ static int run_pause_set(struct invocation *invocation)
     int code = pause != NULL ? fill(invocation, pause) : no_memory();
     if (code == EXIT_CODE_OK)
         code = send(invocation, pause);
+    if (code == EXIT_CODE_OK)
+        rollout_warn_of_paused(invocation);
     cJSON_Delete(pause);
     return code;
 }

@@ -188,7 +188,7 @@ static int run_host_remove(struct invocation *invocation)
 static const struct flag host_edit_flags[] = {
     {"tag", 0, FLAG_LIST, "KEY=VALUE", "add or change this tag; repeatable"},
     {"remove-tag", 0, FLAG_LIST, "KEY", "remove this tag; repeatable"},
-    {"for", 0, FLAG_LIST, "KEY=VALUE", "scope that may place jobs on it; repeatable; '' leaves only administrators"},
+    {"for", 0, FLAG_LIST, "KEY=VALUE", "replace the scope that may use it; repeatable; '' leaves only administrators"},
     END_OF_FLAGS,
 };
 

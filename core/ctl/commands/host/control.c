@@ -102,7 +102,8 @@ static int run_execution_give_up(struct invocation *invocation)
 /* --- flags and help --- */
 
 static const struct flag execution_hosts_flags[] = {
-    {"status", 0, FLAG_TEXT, "STATUS", "pending, running, success, failed, unknown, skipped or cancelled; with commas"},
+    {"status", 0, FLAG_TEXT, "STATUS",
+     "pending, running, success, failed (also timeout, lost), unknown, skipped, cancelled"},
     {"limit", 0, FLAG_NUMBER, "N", "show at most N hosts (default: all)"},
     WIDE_FLAG,
     END_OF_FLAGS,

@@ -10,10 +10,12 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
+#include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 
 enum { LINE_BYTES_MAX = 1024, LOOK_MS = 1000, QUIET_LOOK_MS = 5000, BLOCK = 10, LABEL_WIDTH_MAX = 40 };
+enum { OPEN_READ_MAX = 100 };
 
 /* `letter` is that of the API, `mark` that of the grid, where a failure must stand out also without colours. */
 static const struct state {
@@ -155,6 +157,60 @@ int rollout_describe(struct invocation *invocation, const cJSON *run)
     code = outputs_show(invocation, run, OUTPUTS_BRIEF);
     append_advice(invocation, run);
     return code;
+}
+
+/* --- rollouts that outlast a change of their job --- */
+
+static bool is_job_paused(struct invocation *invocation, const cJSON *run)
+{
+    cJSON *job = NULL;
+    struct buffer path;
+    struct response response = {.status = 0};
+    struct error ignored; /* the job may be deleted */
+    api_path(&path, "jobs", member_string(run, "job_id"), NULL);
+    const struct request request = {.method = "GET", .path = path.data};
+    if (client_call(invocation->client, &request, &response, &ignored) == STATUS_OK)
+        job = cJSON_ParseWithLength(response.body.data, response.body.size);
+    const bool is_paused = show_health(job) != NULL && strcmp(show_health(job), "paused") == 0;
+    cJSON_Delete(job);
+    response_deinit(&response);
+    buffer_deinit(&path);
+    return is_paused;
+}
+
+/* `job` NULL: of all jobs that a pause holds. */
+static void warn_of_runs(struct invocation *invocation, const char *job, const char *status)
+{
+    struct buffer path;
+    const cJSON *run;
+    cJSON *list = NULL;
+    api_path(&path, job != NULL ? "jobs" : "executions", job, job != NULL ? "/executions" : NULL);
+    query_append(&path, "status", status);
+    (void)rest_list(invocation, path.data, "executions", OPEN_READ_MAX, &list); /* it reports its error */
+    cJSON_ArrayForEach(run, cJSON_GetObjectItemCaseSensitive(list, "executions")) {
+        const int64_t pending = member_int(rollout_counts(run), "pending", 0);
+        if (pending > 0 && !member_true(rollout_counts(run), "paused") && member_string(run, "id") != NULL &&
+            (job != NULL || is_job_paused(invocation, run)))
+            complain(member_string(run, "job_name"),
+                     "warning: a rollout goes on unchanged, and %" PRId64
+                     " more %s start; to stop that: chronosctl run pause %s (or run cancel)",
+                     pending, pending == 1 ? "host can" : "hosts can", member_string(run, "id"));
+    }
+    cJSON_Delete(list);
+    buffer_deinit(&path);
+}
+
+void rollout_warn_of_open(struct invocation *invocation, const cJSON *job)
+{
+    if (job_hosts(job) == NULL || member_string(job, "id") == NULL)
+        return;
+    warn_of_runs(invocation, member_string(job, "id"), "running");
+    warn_of_runs(invocation, member_string(job, "id"), "pending");
+}
+
+void rollout_warn_of_paused(struct invocation *invocation)
+{
+    warn_of_runs(invocation, NULL, "running");
 }
 
 /* --- the wait --- */

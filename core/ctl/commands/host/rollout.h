@@ -15,6 +15,10 @@ const cJSON *rollout_counts(const cJSON *run);
 void rollout_append_counts(const cJSON *counts, struct buffer *out);
 /* For `run get`: the grid, the largest groups of outputs, and the commands that help next. */
 int rollout_describe(struct invocation *invocation, const cJSON *run);
+/* After a job was changed or disabled: warns of each of its rollouts that can still start hosts. */
+void rollout_warn_of_open(struct invocation *invocation, const cJSON *job);
+/* The same after a pause was set, for the jobs that a pause holds. */
+void rollout_warn_of_paused(struct invocation *invocation);
 
 /* Waits for the end of a rollout, or until *signal_caught (may be NULL) is not 0. Shows the counts meanwhile if
  * standard error is a terminal. *ret is the run at that time; free it with cJSON_Delete. */

@@ -102,7 +102,8 @@ static int add_placement(const struct arguments *arguments, size_t count, cJSON 
         cJSON_Delete(patterns);
         return host_no_memory();
     }
-    if (job_flags_tags(arguments, placement, &err) != STATUS_OK)
+    if (job_flags_tags(arguments, placement, &err) != STATUS_OK ||
+        job_flags_pairs(arguments, "for", placement, "for", &err) != STATUS_OK)
         return complain_usage("%s", err.message);
     rollout = rollout != NULL ? rollout : cJSON_AddObjectToObject(job, "rollout");
     if (cJSON_AddTrueToObject(placement, "all") == NULL ||
@@ -258,14 +259,32 @@ static int run_job(struct invocation *invocation, const cJSON *job)
     return code != EXIT_CODE_OK ? code : deleted;
 }
 
+/* With a misspelled name, the command runs nowhere. */
+static int check_names(struct invocation *invocation, const cJSON *job, const cJSON *created)
+{
+    const cJSON *warning;
+    cJSON_ArrayForEach(warning, member(created, "warnings")) {
+        const char *words = cJSON_IsString(warning) ? strstr(warning->valuestring, "no host matches") : NULL;
+        if (words == NULL)
+            continue;
+        complain(NULL, "nothing was run: %s", words);
+        (void)delete_job(invocation, member_string(job, "name")); /* it reports its error */
+        return EXIT_CODE_NOT_FOUND;
+    }
+    return EXIT_CODE_OK;
+}
+
 static int run_host_run(struct invocation *invocation)
 {
-    cJSON *job = cJSON_CreateObject();
+    cJSON *job = cJSON_CreateObject(), *created = NULL;
     int code = job != NULL ? make_job(invocation, job) : host_no_memory();
     if (code == EXIT_CODE_OK) {
         catch_signals();
-        code = host_call(invocation, "POST", "jobs", NULL, NULL, job, NULL);
+        code = host_call(invocation, "POST", "jobs", NULL, NULL, job, &created);
     }
+    if (code == EXIT_CODE_OK)
+        code = check_names(invocation, job, created);
+    cJSON_Delete(created);
     if (code == EXIT_CODE_OK)
         code = run_job(invocation, job);
     cJSON_Delete(job);
@@ -278,6 +297,7 @@ static int run_host_run(struct invocation *invocation)
 
 static const struct flag host_run_flags[] = {
     HOST_TAG_FLAG,
+    {"for", 0, FLAG_LIST, "KEY=VALUE", "only hosts that are for this scope; repeatable (default: that of your token)"},
     {"user", 0, FLAG_TEXT, "USER", "user that the command runs as; each host must allow it"},
     {"env", 0, FLAG_LIST, "KEY=VALUE", "environment variable of the command; repeatable"},
     {"cwd", 0, FLAG_TEXT, "DIRECTORY", "working directory of the command (default: the user's home)"},

@@ -209,11 +209,12 @@ static int run_token_revoke(struct invocation *invocation)
 
 /* --- the key --- */
 
-static int call_key(struct invocation *invocation, const char *method, const char *tail)
+/* A rotation is never repeated: a second one would lock out each host that is away. */
+static int call_key(struct invocation *invocation, const char *method, const char *path)
 {
     cJSON *key = NULL;
     const cJSON *member;
-    int code = host_call(invocation, method, "host-key", NULL, tail, NULL, &key);
+    int code = rest_json(invocation, NULL, &(struct request){.method = method, .path = path}, &key, NULL);
     if (code != EXIT_CODE_OK)
         return code;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
@@ -229,18 +230,18 @@ static int call_key(struct invocation *invocation, const char *method, const cha
 
 static int run_key_get(struct invocation *invocation)
 {
-    return call_key(invocation, "GET", NULL);
+    return call_key(invocation, "GET", "/api/v1/host-key");
 }
 
 static int run_key_rotate(struct invocation *invocation)
 {
-    return call_key(invocation, "POST", "/rotate");
+    return call_key(invocation, "POST", "/api/v1/host-key/rotate");
 }
 
 /* --- flags and help --- */
 
 /* clang-format off */
-#define EXPIRES_FLAG {"expires-in", 0, FLAG_DURATION, "DURATION", "lifetime of the token, from 1m to 3650d (default 1h)"}
+#define EXPIRES_FLAG {"expires-in", 0, FLAG_DURATION, "DURATION", "lifetime of the token, from 1s to 3650d (default 1h)"}
 /* clang-format on */
 
 static const struct flag token_create_flags[] = {
@@ -329,5 +330,7 @@ const struct command command_host_key_rotate = {
     .operands = "",
     .run = run_key_rotate,
     .summary = "Replace the cluster key",
-    .details = "Agents get the new key over their link.\n",
+    .details =
+        "Agents get the new key over their link. A host that misses two rotations must join again, so after an error\n"
+        "check with host key get before you repeat it.\n",
 };

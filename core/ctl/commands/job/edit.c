@@ -8,6 +8,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
@@ -318,6 +319,8 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
         return code;
     show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
     code = show_job_done(invocation, answer, dry_run ? "is valid and would be updated" : "updated");
+    if (!dry_run)
+        rollout_warn_of_open(invocation, answer);
     cJSON_Delete(answer);
     return code;
 }

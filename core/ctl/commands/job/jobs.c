@@ -495,6 +495,8 @@ static int post_to_job(struct invocation *invocation, const char *text, const ch
         return code;
     code = show_job_done(invocation, job, done);
     show_warnings(member_string(job, "name"), cJSON_GetObjectItemCaseSensitive(job, "warnings"));
+    if (strcmp(action, "/disable") == 0)
+        rollout_warn_of_open(invocation, job);
     if (strcmp(action, "/enable") == 0 && show_health(job) != NULL && strcmp(show_health(job), "paused") == 0)
         complain(NULL, "job \"%s\" stays paused: see `chronosctl pause list`", member_string(job, "name"));
     cJSON_Delete(job);
