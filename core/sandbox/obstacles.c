@@ -295,13 +295,13 @@ static void append_remedy(const struct sandbox *sandbox, enum obstacle_kind kind
         buffer_append_string(out, "; open a folder that the job's user may write to");
     else if (kind == OBSTACLE_READ_ONLY && !is_of_kernel(folder))
         buffer_append_string(out, "; opening it would expose files of the system to all jobs, so write elsewhere, or "
-                                  "leave the job in cron");
+                                  "run the job on a host (--hosts)");
     else if (kind == OBSTACLE_ADMINISTRATION)
-        buffer_append_string(out, "; if this use does, leave the job in cron");
+        buffer_append_string(out, "; if this use does, run the job on a host (--hosts)");
     else if (kind == OBSTACLE_MAIL)
         buffer_append_string(out, "; use a notifier, or a program that sends by SMTP");
     else if (kind == OBSTACLE_PRIVILEGES)
-        buffer_append_string(out, "; give the job a \"user\", or leave it in cron");
+        buffer_append_string(out, "; give the job a \"user\", or run it on a host (--hosts)");
     else if (sandbox_is_opened(folder) && sandbox_access(NULL, folder) == (enum sandbox_access)kind)
         buffer_append_string(out, "; install the drop-in run-as.conf");
     buffer_append_string(out, "; see docs/operation/users-and-sandbox.md");

@@ -343,8 +343,8 @@ static void warn_of_command(struct crontab *tab, struct migrated_job *job, const
     if (entry->user != NULL && strcmp(entry->user, "root") == 0)
         migration_warn(
             to, job, tab->line,
-            "in the packaged service, root has no capabilities and cannot write to /etc and /usr: leave jobs "
-            "that administer the machine in cron");
+            "in the packaged service, root has no capabilities and cannot write to /etc and /usr: run jobs "
+            "that administer the machine on a host (--hosts)");
     if (secret != NULL)
         migration_warn(to, job, tab->line,
                        "every user who can read jobs sees the secret after %.*s: write it into env as ${file:/path}, "
