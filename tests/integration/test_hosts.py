@@ -110,7 +110,7 @@ class HostsTest(TestCase):
                               ('matches "wbe-2" and 1 more', {"placement": {"hosts": ["web-1", "wbe-2", "db-*", "bd-*"], "all": True}}),
                               ("between two due times", {"schedule": "@every 20s", "rollout": {"spread": "10m"}}),
                               ("within the scope", {"placement": {"hosts": "db-1", "for": WEB}}),
-                              ("start together", {"rollout": {"stop_after": 1}})):
+                              ("but hosts do", {"placement": {"tags": {"role": "web"}}}), ("start together", {"rollout": {"stop_after": 1}})):
             self.assertIn(words, str(self.ask("POST", "jobs?dry_run=true", job("odd", **fields))["warnings"]))
 
         rollout = {"at_once": "10%", "first": 1, "stop_after": 2, "spread": "5m", "wait_for_absent": "0"}
@@ -160,6 +160,7 @@ class HostsTest(TestCase):
         warnings = [self.ask("POST", "jobs?dry_run=true", job("probe", tags=WEB, placement={"hosts": ["web-1", name]}), caller="web")["warnings"][0].replace(name, "")
                     for name in ("vault", "vau*", "absent")]
         self.assertEqual(warnings, 3 * warnings[:1])
+        self.assertNotIn("warnings", self.ask("POST", "jobs?dry_run=true", job("x-probe", placement={"tags": {"role": "web"}}), caller="prefix"))
 
     def test_the_job_of_an_administrator_runs_only_its_own_config(self):
         """The team wrote the first version, and the job stays in its scope."""

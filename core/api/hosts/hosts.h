@@ -9,10 +9,10 @@
 void hosts_append_counts(const struct api *api, const struct scope *scope, struct buffer *out);
 /* Appends `,"lost_hosts":[...]` likewise. Hosts that were lost together are one entry. */
 void hosts_append_lost(const struct api *api, const struct scope *scope, struct buffer *out);
-/* Warns if no host can run the job, or one of its names matches none. The caller may use its placement. `team` may be
- * NULL. */
-void hosts_warn(const struct api *api, const struct job_document *job, const struct team *team,
-                struct job_warnings *warnings);
+/* Warns if no host can run the job, or one of its names matches none. The caller, who has `scope`, may use its
+ * placement. `team` may be NULL. */
+void hosts_warn(const struct api *api, const struct scope *scope, const struct job_document *job,
+                const struct team *team, struct job_warnings *warnings);
 
 enum { HOST_KEY_TEXT_SIZE = sizeof "sha256:" + 2 * HOST_DIGEST_SIZE };
 /* Writes the digest of a public key, and returns `out`; NULL for a key of zeros. Any thread. */

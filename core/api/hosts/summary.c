@@ -144,13 +144,19 @@ static bool warn_of_names(const struct api *api, const struct job_rules *rules, 
     return first != NULL;
 }
 
-static enum fit fit_of(const struct host_entry *host, const struct job_spec *spec, const char *user)
+static bool has_tags(const struct host_entry *host, const struct job_spec *spec)
 {
-    if (!host_patterns_match(spec->rules.hosts, host->name) || !is_for(&spec->rules, host->scopes))
-        return FIT_NONE;
     for (uint32_t i = 0; i < spec->node_tag_count; i++)
         if (!texts_have(host->tags, spec->node_tags[i]))
-            return FIT_NONE;
+            return false;
+    return true;
+}
+
+static enum fit fit_of(const struct host_entry *host, const struct job_spec *spec, const char *user)
+{
+    if (!host_patterns_match(spec->rules.hosts, host->name) || !is_for(&spec->rules, host->scopes) ||
+        !has_tags(host, spec))
+        return FIT_NONE;
     if (host->executors.size > 0 && !texts_have(host->executors, spec->executor))
         return FIT_PLACEMENT;
     return user == NULL || host->users.size == 0 || texts_have(host->users, user) ? FIT_ALL : FIT_EXECUTOR;
@@ -169,12 +175,51 @@ static enum fit best_fit(const struct host_table *table, const struct job_spec *
     return best;
 }
 
-void hosts_warn(const struct api *api, const struct job_document *job, const struct team *team,
-                struct job_warnings *warnings)
+static bool has_tagged_node(const struct api *api, const struct job_spec *spec)
+{
+    struct cluster_status cluster;
+    struct state_view view;
+    struct node_row node;
+    struct error ignored; /* a node without a readable row gets no runs */
+    uint32_t found = 0;
+    cluster_status_get(api->config.cluster, &cluster);
+    if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
+        return true;
+    for (uint32_t m = 0; m < cluster.member_count && found < spec->node_tag_count; m++) {
+        found = 0;
+        if (state_get_node(&view, cluster.members[m].name, &node, &ignored) != STATUS_OK)
+            continue;
+        for (uint32_t i = 0; i < spec->node_tag_count; i++)
+            for (uint32_t k = 0; k < node.tag_count; k++)
+                found += strcmp(spec->node_tags[i], node.tags[k]) == 0;
+    }
+    state_view_end(&view);
+    return found >= spec->node_tag_count;
+}
+
+/* Of a job on nodes that asks for the tags of hosts. */
+static void warn_of_tags(const struct api *api, const struct scope *scope, const struct job_spec *spec,
+                         struct job_warnings *warnings)
+{
+    const struct host_entry *host;
+    if (spec->node_tag_count == 0 || api->indexes.hosts.entries.count == 0 || has_tagged_node(api, spec))
+        return;
+    for (uint32_t cursor = 0; (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
+        if (has_tags(host, spec) && scope_sees_host(scope, host->scopes)) {
+            job_warnings_add(warnings, "/placement/tags",
+                             "no node has these tags, but hosts do; add \"hosts\": [\"*\"] to placement (--hosts '*')");
+            return;
+        }
+}
+
+void hosts_warn(const struct api *api, const struct scope *scope, const struct job_document *job,
+                const struct team *team, struct job_warnings *warnings)
 {
     const struct job_spec *spec = &job->spec;
-    if (!job_runs_on_hosts(&spec->rules))
+    if (!job_runs_on_hosts(&spec->rules)) {
+        warn_of_tags(api, scope, spec, warnings);
         return;
+    }
     cJSON *config =
         strcmp(spec->executor, "shell") == 0 ? document_member_parse(buffer_bytes(&job->text), "config") : NULL;
     const char *user = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "user"));

@@ -284,7 +284,7 @@ static bool check_team(struct edit *edit, const struct job_current *present, con
         ping_warn_of_move(&edit->api->indexes.teams, present->document, team, &edit->warnings);
     if (present != NULL)
         team_warn_of_move(edit->api, present->document, team, &edit->warnings);
-    hosts_warn(edit->api, job, team, &edit->warnings);
+    hosts_warn(edit->api, &edit->caller->scope, job, team, &edit->warnings);
     if (!is_new || edit->dry_run)
         return true;
     return team_census_reserve(edit->api->indexes.team_census, &edit->job, team, &edit->reservation) == STATUS_OK ||

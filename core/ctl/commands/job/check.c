@@ -184,8 +184,7 @@ static bool allows(const cJSON *job, const cJSON *host)
 {
     const char *user = member_string(member(job, "config"), "user");
     return has_text(member(host, "executors"), member_string(job, "executor")) &&
-           (user == NULL || !is_text(member(job, "executor"), "shell") || has_text(member(host, "users"), user) ||
-            has_text(member(host, "users"), "*"));
+           (user == NULL || !is_text(member(job, "executor"), "shell") || has_text(member(host, "users"), user));
 }
 
 static void judge_hosts(const cJSON *job, const cJSON *hosts, cJSON *result)
