@@ -19,7 +19,9 @@
 #include <chronos/plugin.h>
 #include <chronos/plugin_error.h>
 
+#include "common/cgroup.h"
 #include "common/descriptors.h"
+#include "common/shared_child.h"
 
 enum { STOP_WAIT_MS = 5000 };
 
@@ -158,10 +160,15 @@ static int spawn_attributes(posix_spawnattr_t *attributes)
     return posix_spawnattr_setflags(attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
 }
 
-static int spawn_program(int program, int socket, int cgroups, pid_t *ret)
+struct spawn {
+    char path[40];
+    char *argv[2], *envp[1];
+    int socket, cgroups;
+    volatile bool has_failed; /* the child of spawn_in_cgroup sets it */
+};
+
+static int spawn_program(const struct spawn *spawn, pid_t *ret)
 {
-    char path[40], name[] = GUARDIAN_FILE;
-    char *argv[] = {name, NULL}, *envp[] = {NULL};
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
 
@@ -174,17 +181,71 @@ static int spawn_program(int program, int socket, int cgroups, pid_t *ret)
         (void)posix_spawn_file_actions_destroy(&actions);
         return failed;
     }
-    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", program);
-    failed = spawn_file_actions(&actions, socket, cgroups);
+    failed = spawn_file_actions(&actions, spawn->socket, spawn->cgroups);
     if (failed == 0) {
         failed = spawn_attributes(&attributes);
     }
     if (failed == 0) {
-        failed = posix_spawn(ret, path, &actions, &attributes, argv, envp);
+        failed = posix_spawn(ret, spawn->path, &actions, &attributes, spawn->argv, spawn->envp);
     }
     (void)posix_spawnattr_destroy(&attributes);
     (void)posix_spawn_file_actions_destroy(&actions);
     return failed;
+}
+
+/* Does in the child what spawn_program asks of posix_spawn. All signals are blocked. */
+static void execute_program(void *arg)
+{
+    struct spawn *spawn = arg;
+    bool ready = setsid() >= 0;
+
+    for (int number = 1; number < NSIG; number++) {
+        (void)signal(number, SIG_DFL); /* fails for those that cannot change */
+    }
+    int null = open("/dev/null", O_RDWR);
+    for (int fd = 0; fd < GUARDIAN_FD; fd++) {
+        ready = ready && dup2(null, fd) >= 0;
+    }
+    if (ready && dup2(spawn->socket, GUARDIAN_FD) >= 0 && dup2(spawn->cgroups, GUARDIAN_CGROUPS_FD) >= 0) {
+        (void)execve(spawn->path, spawn->argv, spawn->envp);
+    }
+    spawn->has_failed = true;
+    _exit(1);
+}
+
+/* Otherwise the guardian moves itself there, which waits for all processors. On a host, each run would wait for that.
+ * False: nothing was started. */
+static bool spawn_in_cgroup(struct spawn *spawn, pid_t *ret)
+{
+    sigset_t all, before;
+
+    if (spawn->cgroups < 0 || mkdirat(spawn->cgroups, CGROUP_OF_GUARDIAN, 0755) != 0) {
+        return false;
+    }
+    int cgroup = openat(spawn->cgroups, CGROUP_OF_GUARDIAN, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    (void)sigfillset(&all);
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    pid_t pid = cgroup < 0 ? -1 : shared_child_start(cgroup, execute_program, spawn);
+    if (pid > 0 && spawn->has_failed) {
+        (void)waitpid(pid, NULL, 0);
+    }
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    close_if_open(cgroup);
+    if (pid < 0 || spawn->has_failed) {
+        (void)unlinkat(spawn->cgroups, CGROUP_OF_GUARDIAN, AT_REMOVEDIR);
+        return false;
+    }
+    *ret = pid;
+    return true;
+}
+
+static int spawn_guardian(int program, int socket, int cgroups, pid_t *ret)
+{
+    char name[] = GUARDIAN_FILE;
+    struct spawn spawn = {.argv = {name}, .socket = socket, .cgroups = cgroups};
+
+    (void)snprintf(spawn.path, sizeof(spawn.path), "/proc/self/fd/%d", program);
+    return spawn_in_cgroup(&spawn, ret) ? 0 : spawn_program(&spawn, ret);
 }
 
 /* Duplicates the descriptor to a number that the file actions do not overwrite. */
@@ -200,7 +261,7 @@ static int32_t start_program(struct guardian_link *link, int guardian_end, int c
     int program = copy_above_guardian_fds(link->program);
     int folder = cgroups < 0 ? -1 : copy_above_guardian_fds(cgroups);
     bool ready = socket >= 0 && program >= 0 && (cgroups < 0 || folder >= 0);
-    int failed = ready ? spawn_program(program, socket, folder, &link->pid) : errno;
+    int failed = ready ? spawn_guardian(program, socket, folder, &link->pid) : errno;
 
     close_if_open(program);
     close_if_open(folder);

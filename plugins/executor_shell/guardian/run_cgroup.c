@@ -12,8 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "../common/shared_child.h"
 #include "cgroup_spares.h"
-#include "shared_child.h"
 
 enum { TIDY_MS = 1000, TIDY_MAX = 64, CPU_LOOK_MS_MIN = 20, CPU_LOOK_MS_MAX = 60000 };
 
@@ -48,6 +48,15 @@ static int enter(int cgroup)
     return failed;
 }
 
+/* The plugin may have started this process there. */
+static bool is_in_own_cgroup(void)
+{
+    char pids[24];
+
+    return cgroup_read(folder, CGROUP_OF_GUARDIAN, "cgroup.procs", pids, sizeof(pids)) > 0 &&
+           strtol(pids, NULL, 10) == getpid();
+}
+
 int run_cgroups_init(int fd)
 {
     struct run_cgroup own;
@@ -56,7 +65,10 @@ int run_cgroups_init(int fd)
         return EBADF;
     }
     folder = fd;
-    int failed = run_cgroup_make(&own, "guardian", NULL);
+    if (is_in_own_cgroup()) {
+        return 0;
+    }
+    int failed = run_cgroup_make(&own, CGROUP_OF_GUARDIAN, NULL);
     if (failed == 0) {
         failed = enter(own.fd);
         run_cgroup_close(&own);

@@ -6,8 +6,8 @@
 #include <sys/types.h>
 
 /* `child` runs in the new process, on a stack of its own, and must end in an exec or _exit. What it writes to memory
- * stays. This process waits until then, and cannot even handle signals. `cgroup`: a directory, or -1. -1 with errno on
- * failure; ENOSYS: use fork(). One thread. */
+ * stays. This thread waits until then, and cannot even handle signals. `cgroup`: a directory, or -1. -1 with errno on
+ * failure; ENOSYS: use fork(). */
 pid_t shared_child_start(int cgroup, void (*child)(void *arg), void *arg);
 
 #endif

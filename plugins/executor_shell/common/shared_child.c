@@ -42,7 +42,7 @@ static long clone_and_call(const struct clone_args *args, void (*child)(void *ar
 
 pid_t shared_child_start(int cgroup, void (*child)(void *arg), void *arg)
 {
-    static alignas(16) char stack[STACK_SIZE];
+    alignas(16) char stack[STACK_SIZE];
     struct clone_args args = {.flags = CLONE_VM | CLONE_VFORK,
                               .exit_signal = SIGCHLD,
                               .stack = (uint64_t)(uintptr_t)stack,
