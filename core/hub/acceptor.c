@@ -2,6 +2,8 @@
 
 #include <errno.h>
 #include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -16,7 +18,8 @@
 
 enum {
     PATIENCE_MS = 10 * 1000,
-    CROWDED_PATIENCE_MS = 1000, /* for a silent connection while all places are taken */
+    CROWDED_PATIENCE_MS = 1000, /* for each step of a handshake while all places are taken */
+    STEPS_MAX = 3,              /* answers of the node in one handshake */
     LOOK_MS = 100,
     READ_SIZE = 16 * 1024,
     RECEIVED_MAX = LINK_HELLO_MAX + 8 * 1024, /* from one connection, with the handshake */
@@ -25,7 +28,9 @@ enum {
 
 struct pending {
     struct arrival arrival;
-    int64_t accepted_ms, heard_ms;
+    int64_t accepted_ms;
+    int64_t step_ms; /* since when it is the caller's turn; single bytes do not change it */
+    uint32_t steps;
     size_t received;
 };
 
@@ -44,6 +49,7 @@ struct acceptor {
     /* The thread's own: */
     struct pending pending[ACCEPTOR_PENDING_MAX];
     uint32_t pending_count;
+    bool has_unseen;       /* connections that were not polled yet */
     int64_t rest_until_ms; /* after accept() has failed, such as without descriptors */
     struct pollfd polled[FIRST_PENDING + ACCEPTOR_PENDING_MAX];
 };
@@ -74,18 +80,28 @@ static void describe_peer(struct arrival *arrival, const struct sockaddr_storage
                              (peer.uid == 0 || peer.uid == geteuid());
 }
 
+/* The wait in the kernel counts, so a queue of any length loses its idle callers within one patience. */
+static int64_t queued_ms(int fd)
+{
+    struct tcp_info info = {0};
+    socklen_t size = sizeof info;
+    return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_last_data_sent : 0;
+}
+
 static bool accept_one(struct acceptor *a, int listener)
 {
     struct error ignored; /* no memory: the agent calls again */
     struct sockaddr_storage name = {0};
     socklen_t size = sizeof name;
-    struct pending pending = {.accepted_ms = now_ms(), .heard_ms = now_ms()};
+    struct pending pending = {.accepted_ms = now_ms()};
     pending.arrival.fd = accept4(listener, (struct sockaddr *)&name, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (pending.arrival.fd < 0) {
         if (errno != EAGAIN && errno != ECONNABORTED)
             a->rest_until_ms = now_ms() + LOOK_MS;
         return false;
     }
+    pending.step_ms = pending.accepted_ms - queued_ms(pending.arrival.fd);
+    a->has_unseen = true;
     describe_peer(&pending.arrival, &name, size);
     buffer_init(&pending.arrival.input, FRAME_HEADER_SIZE + LINK_AGENT_FRAME_MAX + 2 * READ_SIZE);
     (void)pthread_mutex_lock(&a->mutex);
@@ -117,8 +133,9 @@ static enum frame_found advance(struct pending *pending)
                                               &wire, &has_ended, &err);
     /* A handshake is smaller than the buffer of a new socket. */
     bool is_sent = wire.size == 0 || send(arrival->fd, wire.data, wire.size, MSG_NOSIGNAL) == (ssize_t)wire.size;
+    if (wire.size > 0 && pending->steps++ < STEPS_MAX)
+        pending->step_ms = now_ms();
     buffer_deinit(&wire);
-    pending->heard_ms = now_ms();
     if (status != STATUS_OK || has_ended || !is_sent)
         return FRAME_BAD;
     return frame_scan(buffer_bytes(&arrival->input), LINK_HELLO_MAX, &frame, &frame_size, &err);
@@ -137,9 +154,9 @@ static void serve_pending(struct acceptor *a, int64_t polled_ms)
     bool is_crowded = a->pending_count >= a->config.pending_max;
     for (uint32_t i = a->pending_count; i-- > 0;) {
         struct pending *pending = &a->pending[i];
-        bool is_late = polled_ms - pending->accepted_ms > PATIENCE_MS ||
-                       (is_crowded && polled_ms - pending->heard_ms > CROWDED_PATIENCE_MS);
         enum frame_found found = a->polled[FIRST_PENDING + i].revents != 0 ? advance(pending) : FRAME_PARTIAL;
+        bool is_late = polled_ms - pending->accepted_ms > PATIENCE_MS ||
+                       (is_crowded && polled_ms - pending->step_ms > CROWDED_PATIENCE_MS);
         if (found == FRAME_PARTIAL && !is_late)
             continue;
         if (found == FRAME_COMPLETE) {
@@ -185,7 +202,9 @@ static void wait_for_events(struct acceptor *a)
         a->polled[1 + i] = (struct pollfd){.fd = listens ? a->config.listeners[i] : -1, .events = POLLIN};
     for (uint32_t i = 0; i < a->pending_count; i++)
         a->polled[FIRST_PENDING + i] = (struct pollfd){.fd = a->pending[i].arrival.fd, .events = POLLIN};
-    (void)poll(a->polled, FIRST_PENDING + a->pending_count, is_open && a->pending_count == 0 ? -1 : LOOK_MS);
+    int timeout_ms = a->has_unseen ? 0 : is_open && a->pending_count == 0 ? -1 : LOOK_MS;
+    (void)poll(a->polled, FIRST_PENDING + a->pending_count, timeout_ms);
+    a->has_unseen = false;
     if (a->polled[0].revents != 0)
         (void)eventfd_read(a->event_fd, &ignored);
 }
