@@ -77,6 +77,7 @@ static void detach(struct hub *hub, struct agent *agent)
 {
     agent->channel->owner = NULL;
     agent->channel = NULL;
+    agent->closed_ms = hub->now_ms;
     agent_set_stage(hub, agent, AGENT_GONE);
     hub_queue_leave(&agent->place);
     hub_queue_leave(&agent->due);
@@ -239,6 +240,8 @@ static void note_up(struct hub *hub, const struct host_row *row)
         agent_set_stage(hub, agent, AGENT_GONE);
         hub_wake(hub);
     }
+    if (agent != NULL)
+        agent->is_away = row->is_away != 0;
     if (agent == NULL || agent->is_up)
         return;
     agent->is_up = true;
@@ -261,17 +264,27 @@ void agents_host_changed(struct hub *hub, uint32_t serial, struct bytes bytes)
         agent_follow_row(hub, agent, bytes.size > 0 ? &row : NULL);
 }
 
+static bool is_newly_away(const struct hub *hub, const struct agent *agent)
+{
+    return agent->stage == AGENT_GONE && agent->is_up && !agent->is_away &&
+           hub->now_ms - agent->closed_ms >= HUB_AWAY_MS;
+}
+
+/* Proposes `away` or `lost`. */
 static void give_up(struct hub *hub, struct agent *agent)
 {
     struct host_row row;
     struct error ignored; /* the next tick tries again */
-    if (hub->now_ms - agent->heard_ms < LINK_SILENCE_MS)
+    bool is_lost = hub->now_ms - agent->heard_ms >= LINK_SILENCE_MS;
+    if (!is_lost && !is_newly_away(hub, agent))
         return;
     enum status status = state_get_host(&hub->view, agent->serial, &row, &ignored);
     if (status == STATUS_OK && row.is_up && row.link == agent->number)
         lane_add(hub, LANE_PRESENCE, &agent->place);
-    else if (status == STATUS_OK || status == STATUS_NOT_FOUND)
+    else if ((status == STATUS_OK || status == STATUS_NOT_FOUND) && is_lost)
         agent_free(hub, agent);
+    else if (status == STATUS_OK || status == STATUS_NOT_FOUND)
+        agent->is_away = true; /* it stays, for the limit of hellos */
 }
 
 void agent_work(struct hub *hub, struct agent *agent)
@@ -300,6 +313,8 @@ static void tick(struct hub *hub, struct agent *agent)
             agent_free(hub, agent);
         else if (agent->place.queue == NULL)
             agent_wake(hub, agent);
+    } else if (is_newly_away(hub, agent) && agent->place.queue == NULL) {
+        agent_wake(hub, agent);
     } else if (agent->stage == AGENT_SERVED) {
         if (agent->welcome_version != hub->welcome_version)
             agent_send_welcome(hub, agent, LINK_UPDATE);

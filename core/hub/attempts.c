@@ -125,6 +125,8 @@ static bool assign(struct hub *hub, struct held *held, const struct host_run *ru
         (hub->channels.unsent > CHANNELS_UNSENT_MAX && message.assignment.size > SMALL_ASSIGNMENT))
         return false;
     agent_send(hub, agent, LINK_ASSIGN, &message);
+    if (agent->sent_until_ms < held->assigned_stamp_ms)
+        agent->sent_until_ms = held->assigned_stamp_ms;
     held->is_known = true;
     hub->stats.attempts++;
     hub->stats.assignments++;

@@ -10,6 +10,7 @@
 enum {
     HUB_TICK_MS = 250,
     HUB_LEADERLESS_MS = 5000, /* then the node sends its agents elsewhere */
+    HUB_AWAY_MS = 2000,       /* after the end of its link a host gets no new runs; a restart is quicker */
     HUB_CALLERS_MAX = 2048,   /* connections that are not judged yet, or are joining */
     /* Log entries that one host can cause by hellos and facts: a burst, then one in so many ms. */
     HUB_CHANGES_BURST = 20,
@@ -35,14 +36,16 @@ struct agent {
     enum agent_stage stage;
     uint32_t serial; /* of its host; 0: not known yet */
     int64_t number;  /* `link` in the host's row */
-    int64_t opened_ms, heard_ms;
-    int64_t changes_ms; /* see agent_may_change */
+    int64_t opened_ms, heard_ms, closed_ms;
+    int64_t sent_until_ms; /* a stamp: when the newest attempt that it has sent was assigned */
+    int64_t changes_ms;    /* see agent_may_change */
     struct link_beat beat;
     struct hub_queue attempts;
     struct buffer open; /* of its HELLO, until that is accepted: a stranger must not cost the work on them */
     uint32_t welcome_version;
     bool is_join, is_confirmed; /* of the JOIN or HELLO that is being judged */
     bool is_up;                 /* the state has had its number */
+    bool is_away;               /* the state knows that it has ended */
     bool is_new_facts;
     bool needs_walk;  /* the state may have attempts that `attempts` lacks */
     bool has_waiting; /* attempts that are to be looked at again within a second */

@@ -64,8 +64,12 @@ static void describe(const struct hub *hub, struct agent *agent, struct host_pre
                      char lists[2][LINK_LIST_SIZE])
 {
     *ret = (struct host_presence){.kind = PRESENCE_LOST, .host = agent->serial, .link = agent->number};
-    if (agent->stage == AGENT_GONE)
+    if (agent->stage == AGENT_GONE) {
+        if (hub->now_ms - agent->heard_ms < LINK_SILENCE_MS)
+            ret->kind = PRESENCE_AWAY;
+        ret->sent_until_ms = agent->sent_until_ms;
         return;
+    }
     ret->kind = agent->stage == AGENT_SERVED ? PRESENCE_FACTS : PRESENCE_UP;
     ret->facts = (struct host_facts){.feature_level = agent->level,
                                      .is_paused = agent->facts.is_paused,
@@ -99,7 +103,7 @@ static void encode_presence(struct hub *hub, struct lane *lane, struct buffer *o
     free(batch);
 }
 
-/* The next tick repeats a failed `lost`. */
+/* The next tick repeats a failed `away` or `lost`. */
 static void settle_presence(struct hub *hub, struct hub_place *place, bool has_failed)
 {
     struct agent *agent = OWNER_OF(place, agent, place);

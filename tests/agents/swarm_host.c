@@ -255,8 +255,8 @@ static void on_message(struct swarm *swarm, struct swarm_host *host, const struc
     } else if (m->type == LINK_REFUSAL) {
         swarm->counts.refused++;
         if (swarm->is_verbose)
-            (void)printf("{\"event\":\"refusal\",\"host\":\"%s\",\"code\":\"%s\"}\n", host->name,
-                         link_refusal_name(m->refusal.code));
+            (void)printf("{\"event\":\"refusal\",\"host\":\"%s\",\"code\":\"%s\",\"text\":\"%.*s\"}\n", host->name,
+                         link_refusal_name(m->refusal.code), (int)strcspn(m->refusal.text, "\""), m->refusal.text);
     }
 }
 

@@ -12,7 +12,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from harness import Node, TestCase, wait_for
-from members import Cluster
+from members import Cluster, Member
 from swarm import Swarm
 
 LISTENS = 'agents: {address: "127.0.0.1:0"}\n'
@@ -38,7 +38,7 @@ def log_index(node):
 
 
 def agents_address(node):
-    return re.search(r'public_address="?([0-9.:]+)', node.log())[1]
+    return re.findall(r'public_address="?([0-9.:]+)', node.log())[-1]
 
 
 def refusal(word, **options):
@@ -80,6 +80,32 @@ class OneNode(TestCase):
             self.assertEqual(refusal(word, prefix="few-x"), "token")
             self.assertEqual(refusal(token(self.node, "thief", names="*"), prefix="few-", key="other"), "name")
             self.assertEqual(self.node.log().count("hosts join"), proposed)
+
+    def test_an_expired_token_admits_nobody(self):
+        word = token(self.node, "late", expires_in="1s")
+        ends = time.time() + 1.1
+        wait_for(lambda: time.time() > ends, "the token to expire")
+        with Swarm(word, prefix="late-", once=True) as swarm:
+            self.assertIn("expired", swarm.event("refusal", code="token")["text"])
+        self.assertEqual(self.node.get("/api/v1/hosts/late-1").status, 404)
+
+    def test_a_stopped_agent_is_absent_for_new_runs_and_keeps_the_others(self):
+        word = token(self.node, "stop")
+        with Swarm(word, prefix="stop-", hold=True) as swarm:
+            swarm.reach(up=1)
+            sent = run_on(self.node, "stop-sent", "stop-*")
+            wait_for(lambda: self.node.get(f"/api/v1/executions/{sent}").json["status"] == "running", "the run to start")
+        patient = run_on(self.node, "stop-patient", "stop-1")
+        self.node.create(name="stop-hasty", schedule="@manually", command="true",
+                         placement={"hosts": ["stop-*"], "all": True}, rollout={"wait_for_absent": "0s"})
+        hasty = self.node.ended(self.node.trigger("stop-hasty")["id"])
+        self.assertEqual((hasty["hosts"]["skipped"], hasty["reason"]), (1, "host_absent"))
+        self.assertEqual(host(self.node, "stop-1")["status"], "up")
+        self.assertEqual(self.node.get(f"/api/v1/executions/{sent}").json["status"], "running")
+        with Swarm(word, prefix="stop-", joined=True, boot="other", once=True) as rebooted:
+            rebooted.event("refusal", code="duplicate")  # the lease still counts
+        with Swarm(word, prefix="stop-", joined=True):
+            self.assertEqual(self.node.ended(patient)["status"], "success")
 
     def test_the_key_names_the_host_and_is_bound_to_its_machine(self):
         word = token(self.node, "id")
@@ -214,8 +240,49 @@ class Keys(TestCase):
                     self.assertEqual(new.ended(run_on(new, "kept", "kept-1"))["status"], "success")
 
 
+class Crowd(TestCase):
+    def test_callers_that_stall_do_not_keep_an_agent_waiting(self):
+        """The node has nine places for handshakes. At one second for each caller, the queue would take a minute."""
+        with Node(config='agents: {address: "127.0.0.1:0", max_connections: 8}\n') as node, ExitStack() as stack:
+            word = token(node, "web")
+            for number in range(540):
+                caller = stack.enter_context(socket.create_connection(tuple(agents_address(node).split(":"))))
+                caller.sendall(b"\x16\x03\x01"[:number % 4])
+            with Swarm(word, prefix="web-") as swarm:
+                swarm.reach(up=1)
+
+
+class Copies(TestCase):
+    def test_a_drill_and_a_held_twin_serve_no_agents(self):
+        with tempfile.TemporaryDirectory() as folder, Cluster(size=1, extra=LISTENS) as production:
+            node, = production.nodes
+            word = token(node, "web")
+            with Swarm(word, prefix="web-") as swarm:
+                swarm.reach(up=1)
+            snapshot = node.post("/api/v1/cluster/snapshots").json["file"]
+
+            drill = Node(f'agents: {{address: "127.0.0.1:0", socket: {folder}/s}}\n', environment={"TMPDIR": folder})
+            self.addCleanup(drill.close)
+            drill.arguments = ["--drill", snapshot]
+            drill.spawn()
+            wait_for(lambda: "CHRONOSCTL_SERVER=" in drill.log(), "the drill to be ready")
+            listening = subprocess.run(["ss", "-Htlnp"], capture_output=True, text=True, check=True).stdout
+            self.assertIn(f"pid={node.process.pid},", listening)
+            self.assertNotIn(f"pid={drill.process.pid},", listening)
+            self.assertFalse(Path(folder, "s").exists())
+            self.assertEqual(drill.stop(), 0)
+
+            copy = Member(21, peers=[node], extra=LISTENS)
+            copy.arguments = ["--restore-snapshot", snapshot]
+            with copy:
+                wait_for(lambda: copy.status()["pauses"], "the copy to hold its jobs")
+                self.assertEqual(refusal(word, prefix="web-", joined=True, address=agents_address(copy)), "held")
+                with Swarm(word, prefix="web-", joined=True) as swarm:
+                    swarm.reach(up=1)
+
+
 class Failover(TestCase):
-    def test_agents_of_a_killed_node_keep_their_runs(self):
+    def test_agents_keep_the_runs_of_a_killed_node_and_leave_one_without_a_leader(self):
         with Cluster(extra=LISTENS) as cluster:
             wait_for(lambda: len(cluster.leader().get("/api/v1/host-key").json["addresses"]) == 3, "three addresses")
             dying, other = cluster.leader(), cluster.followers()[0]
@@ -227,6 +294,10 @@ class Failover(TestCase):
                 swarm.reach(resumed=1, up=6).order("finish")
                 self.assertEqual(other.ended(run)["hosts"]["success"], 6)
                 self.assertEqual(swarm.reach(acknowledged=6).counts["assigned"], 6)
+            with Swarm(token(other, "last"), prefix="last-", address=agents_address(other), once=True) as swarm:
+                swarm.reach(up=1)
+                next(node for node in cluster.nodes if node not in (dying, other)).kill9()
+                self.assertIn("no leader", swarm.event("refusal", code="elsewhere")["text"])
 
 
 if __name__ == "__main__":

@@ -18,9 +18,9 @@ struct host_join {
 void host_join_encode(const struct host_join *items, uint32_t count, struct buffer *out);
 
 /* HOST_PRESENCE. UP is void unless `public_key` is the host's valid key and `session` is that of the node's row; so a
- * node with a new session sends UP for all its links again. LOST and FACTS are void unless the host is up with `link`.
- * LOST promises that all leases of the host have ended. */
-enum presence_kind { PRESENCE_UP = 1, PRESENCE_LOST, PRESENCE_FACTS };
+ * node with a new session sends UP for all its links again. The others are void unless the host is up with `link`.
+ * LOST promises that all leases of the host have ended. AWAY promises that the link sends nothing any more. */
+enum presence_kind { PRESENCE_UP = 1, PRESENCE_LOST, PRESENCE_FACTS, PRESENCE_AWAY };
 struct host_presence {
     int64_t kind, host;
     int64_t link; /* UP: the proposer chooses a random number, not 0, and finds it in the row afterwards */
@@ -31,6 +31,7 @@ struct host_presence {
     struct id incarnation;
     char address[NODE_ADDRESS_MAX + 1];
     struct host_facts facts; /* UP and FACTS; a list that is too long or damaged is left out */
+    int64_t sent_until_ms;   /* AWAY: a stamp; the link has sent no attempt that was assigned later */
 };
 void host_presence_encode(const struct host_presence *items, uint32_t count, struct buffer *out);
 

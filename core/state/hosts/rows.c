@@ -29,6 +29,8 @@ static const struct member_field host_fields[] = {
     INT(23, host_row, facts.is_paused),
     TEXTS(24, host_row, facts.executors),
     TEXTS(25, host_row, facts.users),
+    INT(26, host_row, is_away),
+    INT(27, host_row, sent_until_ms),
 };
 static const struct member_field token_fields[] = {
     STRING(1, host_token, name),     ID(2, host_token, digest),        TEXTS(3, host_token, names),
@@ -80,7 +82,7 @@ enum reason host_obstacle(const struct host_row *host)
 {
     if (host->is_draining)
         return REASON_HOST_DRAINING;
-    if (!host->is_up || host->awaits_replacement)
+    if (!host->is_up || host->is_away || host->awaits_replacement)
         return REASON_HOST_ABSENT;
     return host->facts.is_paused ? REASON_HOST_PAUSED : REASON_NONE;
 }

@@ -41,6 +41,8 @@ struct host_row {
     struct id incarnation;              /* digest of the agent's journal id and boot id */
     char address[NODE_ADDRESS_MAX + 1]; /* from which the agent came */
     struct host_facts facts;
+    int64_t is_away; /* 1: that link has ended. The host gets no new runs, and keeps its others until it is lost */
+    int64_t sent_until_ms; /* a stamp; with is_away, no node has sent an attempt that was assigned later */
 };
 void host_row_encode(const struct host_row *row, struct buffer *out);
 must_use enum status host_row_decode(uint32_t serial, struct bytes row, struct host_row *ret, struct error *err);

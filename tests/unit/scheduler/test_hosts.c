@@ -251,6 +251,38 @@ static void absent_hosts_wait_until_the_next_due_time(void **state)
     assert_int_equal(host_run_of(w, &run, 3).reason, REASON_HOST_DRAINING);
 }
 
+static enum status end_link(struct world *w, uint32_t host, int64_t link, int64_t sent_until_ms)
+{
+    struct buffer command = command_buffer();
+    host_presence_encode(
+        &(struct host_presence){.kind = PRESENCE_AWAY, .host = host, .link = link, .sent_until_ms = sent_until_ms}, 1,
+        &command);
+    const enum status status = world_apply(w, &command).status;
+    world_pass(w, 2 * SECOND);
+    return status;
+}
+
+static void only_an_attempt_that_no_link_has_sent_waits_again(void **state)
+{
+    struct world *w = *state;
+    world_pass(w, SECOND);
+    const struct id run = world_trigger(w, world_create(w, host_job("a", "web-*", true)), NULL);
+    const int64_t assigned_ms = host_run_of(w, &run, 1).latest_start_ms - HOST_START_WITHIN_MS;
+    set_presence(w, 3, PRESENCE_UP);              /* its earlier link may have sent the attempt */
+    w->sent[sent_to(w, 1)].is_written_off = true; /* the model takes each assignment as sent */
+    assert_int_equal(end_link(w, 1, 1, assigned_ms - 1), STATUS_OK);
+    assert_int_equal(end_link(w, 2, 1, assigned_ms), STATUS_OK);
+    assert_int_equal(end_link(w, 3, 1, 0), STATUS_OK);
+    assert_int_equal(end_link(w, 4, 2, 0), STATUS_STALE);
+    for (uint32_t host = 1; host <= 4; host++)
+        assert_int_equal(host_run_of(w, &run, host).phase, host == 1 ? HOST_ABSENT : HOST_ASSIGNED);
+    assert_int_equal(census_of(w).lost, 0);
+    set_presence(w, 1, PRESENCE_LOST);
+    assert_int_equal(host_run_of(w, &run, 1).phase, HOST_ABSENT);
+    set_presence(w, 1, PRESENCE_UP);
+    assert_int_equal(host_run_of(w, &run, 1).phase, HOST_ASSIGNED);
+}
+
 static void a_late_result_corrects_the_history(void **state)
 {
     struct world *w = *state;
@@ -808,6 +840,7 @@ int main(void)
         CASE(a_stopped_round_and_the_next),
         CASE(pause_and_cancel),
         CASE(absent_hosts_wait_until_the_next_due_time),
+        CASE(only_an_attempt_that_no_link_has_sent_waits_again),
         CASE(a_late_result_corrects_the_history),
         CASE(an_unknown_run_keeps_its_place_and_locks),
         CASE(a_movable_run_leaves_a_dead_node),

@@ -91,8 +91,18 @@ static enum status follow_movable(struct rollout *r, struct host_run *run, const
     return host_run_lose(r, run, host == NULL ? REASON_HOST_REMOVED : REASON_HOST_LOST);
 }
 
+static bool has_missed_link(const struct host_run *run, const struct host_row *host)
+{
+    return host != NULL && host->is_away && run->phase == HOST_ASSIGNED &&
+           run->latest_start_ms - HOST_START_WITHIN_MS > host->sent_until_ms;
+}
+
 static enum status follow_sent(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
+    if (has_missed_link(run, host)) {
+        host_run_release(r, run);
+        return STATUS_OK;
+    }
     if (run->is_movable && (host == NULL || !host->is_up))
         return follow_movable(r, run, host);
     if (host == NULL) {

@@ -185,6 +185,12 @@ static enum status presence_fits(struct apply *a, const struct host_presence *it
 static void take_presence(const struct apply *a, const struct host_presence *item, struct host_row *host)
 {
     const bool is_up = item->kind != PRESENCE_LOST;
+    if (item->kind == PRESENCE_AWAY) {
+        host->is_away = 1;
+        if (host->sent_until_ms < item->sent_until_ms)
+            host->sent_until_ms = item->sent_until_ms;
+        return;
+    }
     if (host->is_up != is_up)
         host->since_ms = a->wall_ms;
     host->is_up = is_up;
@@ -192,6 +198,8 @@ static void take_presence(const struct apply *a, const struct host_presence *ite
         host->facts = item->facts;
     if (item->kind != PRESENCE_UP)
         return;
+    host->is_away = 0;
+    host->sent_until_ms = a->now_ms; /* by earlier links */
     host->link = item->link;
     host->session = item->session;
     host->incarnation = item->incarnation;

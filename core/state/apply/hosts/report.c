@@ -66,7 +66,7 @@ static enum status finish(struct rollout *r, struct host_run *run, const struct 
     return STATUS_OK;
 }
 
-static void release(struct rollout *r, struct host_run *run)
+void host_run_release(struct rollout *r, struct host_run *run)
 {
     const bool is_late = run->phase == HOST_ENDED || r->row.has_ended;
     run->error[0] = '\0';
@@ -135,7 +135,7 @@ static enum status report_one(struct rollout *r, const struct host_report *item,
     else if (item->report.kind == REPORT_FINISHED)
         status = finish(r, &run, &report);
     else
-        release(r, &run);
+        host_run_release(r, &run);
     return status ? status : write_host_run(r, &before, &run);
 }
 
