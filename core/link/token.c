@@ -59,10 +59,10 @@ enum status link_token_parse(struct bytes text, struct link_token *ret, struct e
         size--;
     if (size < PREFIX_SIZE || memcmp(at, prefix, PREFIX_SIZE) != 0)
         return error_set(err, STATUS_MALFORMED,
-                         "this is not a join token, which begins with %s; `chronosctl host token create` makes one",
+                         "this is not a host token, which begins with %s; `chronosctl host token create` makes one",
                          prefix);
     if (!read_raw((struct bytes){at + PREFIX_SIZE, size - PREFIX_SIZE}, ret))
-        return error_set(err, STATUS_MALFORMED, "the join token is cut or changed; copy the whole word again");
+        return error_set(err, STATUS_MALFORMED, "the host token is cut or changed; copy the whole word again");
     return STATUS_OK;
 }
 

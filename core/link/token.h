@@ -1,4 +1,4 @@
-/* The text of a join token: "chronos1_" and base64url of pin, secret, addresses and a CRC-32C. Pure functions. */
+/* The text of a host token: "chronos1_" and base64url of pin, secret, addresses and a CRC-32C. Pure functions. */
 #ifndef CHRONOS_LINK_TOKEN_H
 #define CHRONOS_LINK_TOKEN_H
 
@@ -17,7 +17,7 @@ struct link_token {
 };
 
 void link_token_format(const struct link_token *token, char out[LINK_TOKEN_TEXT_SIZE]);
-/* Ignores white space around the word. MALFORMED says whether it is cut, changed or no join token, and never quotes
+/* Ignores white space around the word. MALFORMED says whether it is cut, changed or no host token, and never quotes
  * it. After OK there is at least one address, and link_addresses_valid holds. */
 must_use enum status link_token_parse(struct bytes text, struct link_token *ret, struct error *err);
 

@@ -109,7 +109,7 @@ refusal_is_shown() {
         says "host replace" cat "$work/play.log" && enter node-1 && [ -z "$(ctl host token list -o name)" ]
 }
 
-# Only the role has seen its join tokens, so this looks for the beginning that all tokens of the cluster share.
+# Only the role has seen its host tokens, so this looks for the beginning that all tokens of the cluster share.
 no_secret_in_logs() {
     enter node-1 && ctl host token create sample -o json | grep -om1 'chronos1_.\{16\}' >"$work/secrets" &&
         cat "$work/chronos-secrets/admin.token" "$work/chronos-secrets/secrets.key" >>"$work/secrets" &&

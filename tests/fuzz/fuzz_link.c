@@ -1,4 +1,4 @@
-/* What an agent or a node receives, and the text of a join token. Accepted data can be written again, and then has the
+/* What an agent or a node receives, and the text of a host token. Accepted data can be written again, and then has the
  * same meaning.
  *
  * The input is a token. It is also a type and a payload, in a frame with the right checksum. */

@@ -72,7 +72,7 @@ enum status account_choose(const struct supervisor_host *host, const char *wante
     if (name == NULL)
         return error_set(err, STATUS_FORBIDDEN,
                          "user: this host does not allow \"%.64s\"; add it to users in %.200s on the host, and "
-                         "restart the agent",
+                         "reload the agent",
                          wanted, host->config_path);
     if (!look_up(name, ret))
         return error_set(err, STATUS_NOT_FOUND, "user: this host has no user \"%.64s\"; create it, or correct %.200s",

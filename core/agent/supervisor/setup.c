@@ -162,7 +162,7 @@ enum status setup_make(const struct supervisor_host *host, const struct run_assi
     if (executor == NULL)
         return error_set(err, STATUS_FORBIDDEN,
                          "this host does not allow the executor \"%s\"; add it to executors in %.200s on the host, and "
-                         "restart the agent",
+                         "reload the agent",
                          assignment->executor, host->config_path);
     if (geteuid() == 0)
         environ = no_variables; /* ${env:NAME} must not read what only root may */

@@ -130,7 +130,7 @@ static void a_token_is_found_however_it_was_pasted(void **state)
         assert_has(err.message, "cut");
     }
     assert_int_equal(join_token_read("TOKEN", &found, &err), STATUS_MALFORMED);
-    assert_has(err.message, "not a join token");
+    assert_has(err.message, "not a host token");
 }
 
 static void proxies_are_read_as_curl_reads_them(void **state)
