@@ -178,6 +178,7 @@ class HostsTest(CtlCase):
             self.assertEqual((follower.stdout.read(), follower.wait(DEADLINE_S)), (b"done\n", 0))
         self.assertIn("3 hosts: 1 success, 2 pending; paused", self.out("run", "list", "--job", "steps"))
         self.assertIn(f"chronosctl run resume {run}", self.out("run", "get", run))
+        self.assertIn(f"rollout of steps, 2 hosts wait; chronosctl run resume {run}\n", self.out("status"))
         self.out(*from_guide("run resume", RUN=run))
         wait_for(lambda: self.out("run", "hosts", run, "--status", "running", "-o", "name"), "the second host")
         self.out(*from_guide("run cancel", RUN=run))

@@ -77,6 +77,11 @@ class HostsTest(TestCase):
         self.ask("POST", "jobs", job("lost", placement={"hosts": "new-1", "all": True}), 201)
         run = self.node.trigger("lost")["id"]
         wait_for(lambda: self.fleet.results(run) == {"new-1": ("pending", "host_absent")}, "the run to wait for its host")
+        self.ask("POST", f"runs/{run}/pause")
+        self.assertEqual([self.ask("GET", "attention", caller=caller).get("paused_rollouts") for caller in ("operator", "web")],
+                         [[{"execution": run, "job_name": "lost", "pending": 1}], None])
+        self.ask("POST", f"runs/{run}/resume")
+        self.assertNotIn("paused_rollouts", self.ask("GET", "attention"))
         self.ask("POST", f"runs/{run}/hosts/new-1/give-up")
         self.assertNotEqual(self.node.ended(run)["status"], "success")
 

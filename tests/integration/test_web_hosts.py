@@ -121,6 +121,9 @@ class Hosts(PageCase):
         page.sees("rotate is paused: 0 of 3 hosts done")
         (self.node.work / "go").touch()
         page.sees("rotate is paused: 1 of 3 hosts done")
+        self.go("", "A rollout of rotate is paused, and 2 hosts wait")
+        page.press("See the rollout")
+        page.sees("rotate is paused: 1 of 3 hosts done")
         page.press("Resume")
         page.sees("rotate failed on 1 of 3 hosts")
 

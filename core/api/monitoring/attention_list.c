@@ -67,7 +67,9 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
     if (status == STATUS_OK)
         qsort(overview->items, overview->count, sizeof overview->items[0], by_urgency);
     overview->notifiers_begin = out->size;
-    return status == STATUS_OK ? notifiers_write_failing(&scan->reader.health, view, out, err) : status;
+    if (status == STATUS_OK)
+        status = notifiers_write_failing(&scan->reader.health, view, out, err);
+    return status == STATUS_OK ? hosts_append_paused(view, &scan->caller.scope, out, err) : status;
 }
 
 /* --- writing --- */

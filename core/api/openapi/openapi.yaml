@@ -1228,6 +1228,10 @@ types:
     since: time
     count: integer
     hosts: list of text - at most 10
+  PausedRollout:
+    execution: text
+    job_name: text
+    pending: integer - hosts that wait
   NewHostToken:
     name: text 1..TOKEN_NAME_MAX
     names?: text - pattern for the names of hosts; default *
@@ -1642,6 +1646,7 @@ types:
   AttentionList:
     attention: list of Attention
     notifiers: list of FailingNotifier - those that can't deliver
+    paused_rollouts?: list of PausedRollout - the oldest 20
     lost_hosts?: list of LostHosts - newest first
     counts: AttentionCounts
   OpenRuns:

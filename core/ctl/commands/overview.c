@@ -200,6 +200,22 @@ static void append_hosts(const struct invocation *invocation, const cJSON *atten
     buffer_deinit(&text);
 }
 
+static void append_paused_rollouts(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+{
+    const cJSON *rollout;
+    struct buffer text;
+    buffer_init(&text, LINE_MAX);
+    cJSON_ArrayForEach(rollout, cJSON_GetObjectItemCaseSensitive(attention, "paused_rollouts")) {
+        const char *job = member_string(rollout, "job_name"), *id = member_string(rollout, "execution");
+        const int64_t pending = member_int(rollout, "pending", 0);
+        buffer_clear(&text);
+        buffer_appendf(&text, "rollout of %s, %" PRId64 " %s; chronosctl run resume %s", job != NULL ? job : "?",
+                       pending, pending == 1 ? "host waits" : "hosts wait", id != NULL ? id : "RUN");
+        append_line(invocation, out, "Paused:", CELL_BUSY, &text);
+    }
+    buffer_deinit(&text);
+}
+
 static const char *reason_of(const cJSON *item)
 {
     return member_string(cJSON_GetObjectItemCaseSensitive(item, "health"), "reason");
@@ -293,6 +309,7 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     struct table table;
     append_cluster(invocation, overview->cluster, out);
     append_hosts(invocation, overview->attention, out);
+    append_paused_rollouts(invocation, overview->attention, out);
     append_counts(invocation, overview, out);
     if (cJSON_GetArraySize(items) == 0)
         return;

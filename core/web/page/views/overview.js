@@ -233,7 +233,7 @@ export function Overview({now}) {
   }, [total]);
   if (!data) return h(Waiting, {what: "the overview", error});
   if (data.counts.jobs === 0) return h(FirstStart);
-  const {attention: items, counts: {health}, notifiers = [], lost_hosts: lostHosts = []} = data;
+  const {attention: items, counts: {health}, notifiers = [], lost_hosts: lostHosts = [], paused_rollouts: rollouts = []} = data;
   const lost = lostHosts.reduce((sum, entry) => sum + entry.count, 0);
   const gone = isLost() ? [] : nodes.filter((one) => !one.reachable && !one.draining);
   return h(Fragment, null,
@@ -247,6 +247,13 @@ export function Overview({now}) {
         : summary(health, gone, notifiers, lost),
     ),
     h(PauseNotices, {pauses, now}),
+    rollouts.map((one) =>
+      h("p", {key: one.execution, className: "notice"},
+        h("strong", null, `A rollout of ${one.job_name} is paused,`),
+        ` and ${count(one.pending, "host waits", "hosts wait")}. `,
+        h("a", {href: `#/runs/${one.execution}`}, "See the rollout"),
+      ),
+    ),
     h(Timeline, {now, chosen: chosen?.start, onChoose: (start, step) => setChosen(start && {start, step})}),
     chosen && h(Within, {key: chosen.start, ...chosen, now}),
     items.length + gone.length + notifiers.length + lost > 0 && h(Troubles, {items, total, gone, nodes, notifiers, lostHosts, now}),
