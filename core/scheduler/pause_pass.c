@@ -50,6 +50,7 @@ static bool must_move(struct scheduler *s, const struct run *run)
 static uint32_t follow(struct scheduler *s, struct run *run)
 {
     uint32_t count = 0;
+    rollout_follow_pause(s, run);
     if (!must_move(s, run)) {
         if (!run->in_flight && (is_listed(s, run) || run_is_queued(run) || run->expiry.position != 0))
             expiry_watch(s, run); /* time in a pause does not count */

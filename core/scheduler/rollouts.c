@@ -13,8 +13,9 @@ struct due_rollout {
     struct heap_node due; /* key: a stamp; not in the heap while it is in flight */
     uint64_t serial;
     int64_t due_ms, begun_ms;
-    uint64_t hosts_version; /* with which it began to look for a host */
-    bool seeks_host;        /* it has found none, and looks again when hosts change */
+    uint64_t hosts_version;     /* with which it began to look for a host */
+    bool seeks_host;            /* it has found none, and looks again when hosts change */
+    bool is_held, must_be_held; /* in the state; by the pauses, when the leader last looked */
     bool in_flight;
 };
 
@@ -22,8 +23,9 @@ static void requeue(struct fleet *fleet, struct due_rollout *rollout)
 {
     if (rollout->in_flight)
         return;
-    if (rollout->due_ms != 0) {
-        const bool looks_again = rollout->seeks_host && rollout->hosts_version != fleet->seen_version;
+    const bool differs = rollout->is_held != rollout->must_be_held;
+    if (rollout->due_ms != 0 || differs) {
+        const bool looks_again = differs || (rollout->seeks_host && rollout->hosts_version != fleet->seen_version);
         must_be(heap_set(&fleet->steps, &rollout->due, looks_again ? 1 : rollout->due_ms));
         return;
     }
@@ -31,16 +33,42 @@ static void requeue(struct fleet *fleet, struct due_rollout *rollout)
     free(map_remove(&fleet->rollouts, rollout->execution.bytes, sizeof rollout->execution.bytes));
 }
 
+static struct due_rollout *add_rollout(struct fleet *fleet, const struct id *execution)
+{
+    struct due_rollout *rollout = must_have(calloc(1, sizeof *rollout));
+    rollout->execution = *execution;
+    must_be(map_put(&fleet->rollouts, rollout->execution.bytes, sizeof execution->bytes, rollout, NULL));
+    return rollout;
+}
+
+static bool must_be_held(struct scheduler *s, const struct run *run)
+{
+    return run != NULL && run_is_under_way(run) && run_is_paused(s, run);
+}
+
+void rollout_follow_pause(struct scheduler *s, const struct run *run)
+{
+    if (!run->demand->head.is_on_hosts)
+        return;
+    struct due_rollout *rollout = map_get(&s->fleet->rollouts, run->execution.bytes, sizeof run->execution.bytes);
+    const bool is_held = must_be_held(s, run);
+    if (rollout == NULL && !is_held)
+        return;
+    if (rollout == NULL)
+        rollout = add_rollout(s->fleet, &run->execution);
+    rollout->must_be_held = is_held;
+    requeue(s->fleet, rollout);
+}
+
 void rollout_put(struct fleet *fleet, const struct id *execution, const struct rollout_row *row)
 {
     struct due_rollout *rollout = map_get(&fleet->rollouts, execution->bytes, sizeof execution->bytes);
     if (rollout == NULL && row->due_ms == 0)
         return;
-    if (rollout == NULL) {
-        rollout = must_have(calloc(1, sizeof *rollout));
-        rollout->execution = *execution;
-        must_be(map_put(&fleet->rollouts, rollout->execution.bytes, sizeof execution->bytes, rollout, NULL));
-    }
+    if (rollout == NULL)
+        rollout = add_rollout(fleet, execution);
+    rollout->is_held = row->is_held != 0;
+    rollout->must_be_held &= !row->has_ended;
     rollout->serial = (uint64_t)row->serial;
     rollout->due_ms = row->due_ms;
     rollout->begun_ms = row->knows_next_time ? 0 : row->begun_ms;
@@ -120,7 +148,8 @@ void rollouts_propose(struct scheduler *s, int64_t now_ms)
         rollout->in_flight = true;
         if (rollout->seeks_host)
             rollout->hosts_version = s->fleet->seen_version;
-        items[count++] = (struct rollout_step){rollout->execution, next_time(s, rollout)};
+        rollout->must_be_held = must_be_held(s, scheduler_find_run(s, &rollout->execution));
+        items[count++] = (struct rollout_step){rollout->execution, next_time(s, rollout), rollout->must_be_held};
     }
     qsort(items, count, sizeof items[0], by_id); /* older rounds get free places first */
     rollout_steps_encode(items, count, &s->arena);

@@ -133,6 +133,7 @@ void run_classify(struct scheduler *s, struct run *run)
     enum reason reason;
     run_unlist(s, run);
     heap_remove(&s->retries, &run->retry);
+    rollout_follow_pause(s, run);
     if (run->in_flight)
         return;
     if (attempt_is_over(s, run, &reason) || run_is_stranded(s, run))

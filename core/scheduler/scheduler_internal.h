@@ -566,6 +566,7 @@ int64_t fleet_next_ms(const struct scheduler *s);
 void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE]); /* or none */
 void losses_release(struct scheduler *s);
 void rollout_release(struct scheduler *s, const struct id *execution);
+void rollout_follow_pause(struct scheduler *s, const struct run *run); /* any run */
 
 /* timers.c: running_too_long, silent */
 void timers_of_job_changed(struct scheduler *s, const struct job *job);

@@ -171,7 +171,7 @@ static enum status write_grid(struct host_query *query, struct state_view *view,
     json_member_int(w, "total", round->count);
     for (int i = 0; i < HOST_CLASS_COUNT; i++)
         json_member_int(w, host_class_names[i], counts[i]);
-    json_member_bool(w, "paused", round->rollout.is_paused != 0);
+    json_member_bool(w, "paused", round->rollout.is_paused || round->rollout.is_held);
     json_member_bool(w, "stopped", round->rollout.stop == REASON_ROLLOUT_STOPPED);
     json_object_end(w);
     json_object_end(w);

@@ -205,6 +205,7 @@ void rollout_steps_encode(const struct rollout_step *items, uint32_t count, stru
     for (uint32_t i = 0; i < count; i++) {
         put_id(out, &items[i].execution);
         put_i64(out, items[i].next_time_ms);
+        put_u8(out, items[i].is_held);
     }
     end_command(out);
 }

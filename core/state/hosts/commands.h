@@ -85,6 +85,7 @@ void rollout_control_encode(const struct rollout_control *control, struct buffer
 struct rollout_step {
     struct id execution;  /* zero: the work of the census */
     int64_t next_time_ms; /* a stamp: the job's first due time after the rollout began; 0: none */
+    bool is_held;         /* a pause covers the run: no attempt starts until another step says otherwise */
 };
 void rollout_steps_encode(const struct rollout_step *items, uint32_t count, struct buffer *out);
 

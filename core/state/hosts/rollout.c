@@ -53,6 +53,7 @@ static const struct member_field rollout_fields[] = {
     INT(47, rollout_row, has_failed),
     ID(48, rollout_row, failed_of),
     ID(49, rollout_row, suspects_of),
+    INT(50, rollout_row, is_held),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {

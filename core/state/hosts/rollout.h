@@ -86,7 +86,8 @@ struct rollout_row {
     int64_t counts[HOST_STATUS_COUNT]; /* host runs by status */
     int64_t host;                      /* without `all`: serial of its host; 0: it has none */
     int64_t groups, group_bytes;       /* the highest number of an output group; bytes of their texts */
-    int64_t is_paused;
+    int64_t is_paused;                 /* by ROLLOUT_CONTROL */
+    int64_t is_held;                   /* by a pause of its job */
     int64_t stop;      /* enum reason: why no further host starts; ROLLOUT_STOPPED: by `stop_after` or `first` */
     int64_t cancel;    /* enum reason */
     int64_t has_ended; /* the ordinary run has; unknown host runs may be left */

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "fleet.h"
 #include "state/hosts/match.h"
 #include "state/rows/health.h"
@@ -501,6 +502,51 @@ static void a_run_that_never_starts_ends_without_a_timeout(void **state)
     assert_int_equal(rollout_of(w, &run).counts[RUN_LOST], 5);
 }
 
+static void pause_all_jobs(struct world *w, int64_t ms)
+{
+    struct buffer command = command_buffer();
+    struct resource_put put = {.kind = RESOURCE_PAUSE};
+    const struct id id = fixture_id(w->f);
+    char from[TIME_TEXT_SIZE], until[TIME_TEXT_SIZE], document[200];
+    time_format(w->f->now_ms, from);
+    time_format(w->f->now_ms + ms, until);
+    (void)snprintf(document, sizeof document, "{\"from\":\"%s\",\"until\":\"%s\"}", from, until);
+    id_format(PAUSE_ID_PREFIX, &id, put.name);
+    put.document = (struct bytes){document, strlen(document)};
+    resource_put_encode(&put, &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    world_pass(w, 0);
+}
+
+static void a_pause_holds_further_hosts_and_retries(void **state)
+{
+    struct world *w = *state;
+    struct job_spec specs[] = {host_job("all", "*", true), host_job("one", "web-1", false),
+                               host_job("any", "*", false)};
+    specs[0].rules.at_once = 1;
+    for (int i = 0; i < 3; i++) {
+        specs[i].schedules[0] = "0 * * * *";
+        specs[i].retry.max_attempts = i == 0 ? 1 : 2;
+        (void)world_create(w, specs[i]);
+    }
+    while (w->sent_count < 3)
+        world_pass(w, MINUTE);
+    pause_all_jobs(w, 10 * MINUTE);
+    assert_int_equal(world_report(w, 0, 3, REPORT_FINISHED, RUN_FAILED, ""), STATUS_OK);
+    world_pass(w, 10 * MINUTE - 1);
+    assert_int_equal(w->sent_count, 0);
+    w->f->now_ms += SECOND;
+    world_elect(w);
+    world_pass(w, 0);
+    assert_int_equal(w->sent_count, 3);
+    pause_all_jobs(w, MINUTE);
+    world_finish_all(w, RUN_SUCCESS);
+    assert_int_equal(count_rows(w->f, STATE_OPEN), 1);
+    world_pass(w, MINUTE);
+    world_finish_all(w, RUN_SUCCESS);
+    assert_int_equal(count_rows(w->f, STATE_OPEN), 0);
+}
+
 /* Its runs on nodes have crashed them, after an edit. */
 static void a_quarantine_stops_a_round(void **state)
 {
@@ -852,6 +898,7 @@ int main(void)
         CASE(rounds_do_not_pile_up_behind_their_own_lock),
         CASE(runs_do_not_pile_up_behind_an_unknown_one),
         CASE(a_run_that_never_starts_ends_without_a_timeout),
+        CASE(a_pause_holds_further_hosts_and_retries),
         CASE(a_quarantine_stops_a_round),
         CASE(old_rounds_count_for_the_size_of_the_history),
         CASE(sizes_have_limits),

@@ -20,7 +20,7 @@ static void show_counts(const struct rollout_row *row, struct open_run *run, str
     uint8_t *at = texts->counts;
     for (unsigned status = 0; status < HOST_STATUS_COUNT; status++, at += 4)
         store_le32(at, (uint32_t)row->counts[status]);
-    store_le32(at, row->is_paused && !row->has_ended);
+    store_le32(at, (row->is_paused || row->is_held) && !row->has_ended);
     store_le32(at + 4, row->stop == REASON_ROLLOUT_STOPPED);
     run->extras.host_counts = (struct bytes){texts->counts, sizeof texts->counts};
     run->phase = row->started_ms != 0 ? PHASE_RUNNING : PHASE_ASSIGNED;
@@ -178,6 +178,7 @@ static enum status end_run(struct rollout *r, struct open_run *run)
         status = put_new_row(a, STATE_ROLLOUTS, part_key(&r->id, PART_RUN, 0));
     }
     r->row.has_ended = 1;
+    r->row.is_held = 0;
     if (!status)
         status = find_end(r, run, &e);
     r->row.has_failed = e.end.status != RUN_SUCCESS;

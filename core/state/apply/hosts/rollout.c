@@ -25,7 +25,7 @@ bool rollout_is_gated(const struct rollout *r)
 static bool has_turn(const struct rollout *r, enum ready_class class)
 {
     const struct rollout_row *row = &r->row;
-    if (row->is_paused || row->sweep != 0)
+    if (row->is_paused || row->is_held || row->sweep != 0)
         return false;
     if (!rollout_is_gated(r) || class <= READY_BEGUN)
         return true;
@@ -63,7 +63,7 @@ void rollout_judge_failures(struct rollout *r)
 enum status rollout_may_select(struct rollout *r, bool *ret)
 {
     struct found_row first;
-    *ret = r->row.stage == ROLLOUT_SELECTING;
+    *ret = r->row.stage == ROLLOUT_SELECTING && (r->row.is_all || !r->row.is_held);
     if (!*ret || !r->row.is_all || r->row.cursor != 0 || r->row.cancel != REASON_NONE)
         return STATUS_OK;
     enum status status =
@@ -101,7 +101,7 @@ static enum status set_due(struct rollout *r)
     enum status status = look_at_queue(r, &can_start);
     if (!status)
         status = rollout_may_select(r, &can_select);
-    row->due_ms = row->retry_ms;
+    row->due_ms = row->is_held ? INT64_MAX / 2 : row->retry_ms; /* a new leader finds a held one among those due */
     if (can_start || (can_select && row->retry_ms == 0) || row->sweep != 0 || tidies)
         row->due_ms = r->a->now_ms;
     if (status || is_quiet || row->due_ms == r->a->now_ms)

@@ -43,6 +43,7 @@ static enum status step_rollout(struct apply *a, const struct rollout_step *step
         return or_absent(status);
     }
     r.budget = budget;
+    r.row.is_held = step->is_held;
     if (r.row.is_deleted && rollout_open_count(&r.row) == 0)
         return rollout_delete(&r);
     if (!r.row.knows_next_time && step->next_time_ms > 0 && step->next_time_ms < r.row.absent_until_ms)
@@ -147,6 +148,7 @@ enum status apply_host_step(struct apply *a)
         const int64_t share = STEP_BUDGET / a->item_count, budget = share > COST_CHANGE ? share : COST_CHANGE;
         struct rollout_step step = {.execution = take_id(&a->body)};
         step.next_time_ms = take_i64(&a->body);
+        step.is_held = take_bool(&a->body);
         if (a->body.failed)
             break;
         const bool is_census = id_is_zero(&step.execution);
