@@ -502,6 +502,38 @@ static void a_run_that_never_starts_ends_without_a_timeout(void **state)
     assert_int_equal(rollout_of(w, &run).counts[RUN_LOST], 5);
 }
 
+static void edit(struct world *w, uint64_t job, uint32_t version, struct job_spec spec)
+{
+    struct buffer command = command_buffer();
+    spec.id = w->jobs[job].id;
+    job_put_encode(
+        &(struct job_put){
+            .id = spec.id, .expected_version = version, .spec = spec, .document = {"{\"name\":\"x\"}", 12}},
+        &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    world_pass(w, 0);
+}
+
+static void edits_leave_an_open_round_as_it_is(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true), on_nodes = host_job("b", "", false);
+    spec.rules.at_once = 1;
+    on_nodes.rules = (struct job_rules){.max_runs = 0};
+    const uint64_t job = world_create(w, spec);
+    const struct id run = world_trigger(w, job, NULL);
+    edit(w, job, 1, on_nodes);
+    end_on(w, 1, RUN_SUCCESS);
+    world_elect(w);
+    end_on(w, 2, RUN_SUCCESS);
+    edit(w, job, 2, host_job("c", "web-1", false));
+    world_finish_all(w, RUN_SUCCESS);
+    assert_ended(w->f, &run, RUN_SUCCESS, "");
+    assert_int_equal(rollout_of(w, &run).counts[RUN_SUCCESS], 6);
+    const struct id next = world_trigger(w, job, NULL);
+    assert_member(w, &next, "host", "web-1");
+}
+
 static void pause_all_jobs(struct world *w, int64_t ms)
 {
     struct buffer command = command_buffer();
@@ -898,6 +930,7 @@ int main(void)
         CASE(rounds_do_not_pile_up_behind_their_own_lock),
         CASE(runs_do_not_pile_up_behind_an_unknown_one),
         CASE(a_run_that_never_starts_ends_without_a_timeout),
+        CASE(edits_leave_an_open_round_as_it_is),
         CASE(a_pause_holds_further_hosts_and_retries),
         CASE(a_quarantine_stops_a_round),
         CASE(old_rounds_count_for_the_size_of_the_history),
