@@ -9,6 +9,7 @@ import itertools
 import json
 import os
 import pwd
+import re
 import select
 import shutil
 import signal
@@ -23,7 +24,14 @@ from harness import BUILD, DEADLINE_S, wait_for
 PROGRAM = BUILD / "lib" / "chronos" / "chronos-agent"
 USER = pwd.getpwuid(os.geteuid()).pw_name
 LISTENS = 'agents: {address: "127.0.0.1:0"}\n'  # for the configuration of a node
+SANITIZER_REPORT = re.compile(r"^.*(Sanitizer|: runtime error: )", re.MULTILINE)
 token_numbers = itertools.count(1)
+
+
+def check_sanitizers(errors):
+    """An agent survives the crash of its network process or of a supervisor, so only their standard error tells."""
+    report = SANITIZER_REPORT.search(errors)
+    assert not report, errors[report.start():][:8000]
 
 
 def token(node, **fields):
@@ -42,7 +50,8 @@ class Agent:
         self.work = Path(tempfile.mkdtemp(prefix="chronos-agent-"))
         self.data_dir = self.work / "data"
         self.log_path = self.work / "agent.log"
-        self.environment = {"PATH": os.environ["PATH"], **{k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")}, **(environment or {})}
+        self.environment = {"PATH": os.environ["PATH"], "ASAN_OPTIONS": "handle_segv=2",  # a supervisor would reset the handler
+                            **{k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")}, **(environment or {})}
         self.process = None
 
     def line(self, *arguments):
@@ -50,7 +59,9 @@ class Agent:
 
     def call(self, *arguments, input=""):
         """Runs `chronos agent ARGUMENTS`, and returns the CompletedProcess."""
-        return subprocess.run(self.line(*arguments), env=self.environment, input=input, capture_output=True, text=True, timeout=2 * DEADLINE_S)
+        done = subprocess.run(self.line(*arguments), env=self.environment, input=input, capture_output=True, text=True, timeout=2 * DEADLINE_S)
+        check_sanitizers(done.stderr)
+        return done
 
     def join(self, *arguments):
         """`arguments`: the token, and flags."""
@@ -121,7 +132,9 @@ class Agent:
                     os.kill(pid, signal.SIGTERM)  # it ends its command
                 except ProcessLookupError:
                     pass
+        log = self.log()
         shutil.rmtree(self.work, ignore_errors=True)
+        check_sanitizers(log)
 
     def __enter__(self):
         try:

@@ -36,13 +36,21 @@ class Gate:
         os.write(self.fd, b"\n")
 
 
+def end(agent):
+    """LeakSanitizer looks only at a keeper that exits by itself."""
+    try:
+        assert not agent.process or agent.process.poll() is not None or agent.stop() == 0, agent.log()
+    finally:
+        agent.close()
+
+
 class AgentCase(TestCase):
     node = None
 
     def agent(self, name, *flags, **more):
         """Has joined, and is not started."""
         agent = Agent(name, **more)
-        self.addCleanup(agent.close)
+        self.addCleanup(end, agent)
         return agent.join(token(self.node), *flags)
 
     def proxy(self):
@@ -87,7 +95,7 @@ class WithOneNode(AgentCase):
         cls.node.environment["CHRONOS_AGENTS_SOCKET"] = str(cls.socket)
         cls.node.start()
         cls.shared = Agent("shared").join(token(cls.node))
-        cls.addClassCleanup(cls.shared.close)
+        cls.addClassCleanup(end, cls.shared)
         cls.shared.start()
 
     # --- runs ---
