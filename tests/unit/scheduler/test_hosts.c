@@ -140,11 +140,10 @@ static void one_host_with_a_retry(void **state)
     cJSON_Delete(json);
 }
 
-static void a_host_cannot_backdate_its_run(void **state)
+static void backdate(struct world *w, const char *job, bool is_given_up)
 {
-    struct world *w = *state;
     struct buffer command = command_buffer();
-    const struct id run = world_trigger(w, world_create(w, host_job("a", "web-2", false)), NULL);
+    const struct id run = world_trigger(w, world_create(w, host_job(job, "web-2", false)), NULL);
     const int64_t assigned_ms = w->f->now_ms;
     const struct host_report item = {.host = 2,
                                      .report = {.execution = run,
@@ -154,10 +153,21 @@ static void a_host_cannot_backdate_its_run(void **state)
                                                 .started_ms = assigned_ms - 400 * 24 * (int64_t)HOUR,
                                                 .duration_ms = SECOND}};
     world_pass(w, 5 * SECOND);
+    if (is_given_up) {
+        set_presence(w, 2, PRESENCE_LOST);
+        assert_int_equal(world_control(w, &run, ROLLOUT_GIVE_UP, 2), STATUS_OK);
+        assert_int_equal(host_run_of(w, &run, 2).phase, HOST_ENDED);
+    }
     host_report_encode("n1", &item, 1, &command);
     assert_int_equal(world_apply(w, &command).status, STATUS_OK);
     assert_int_equal(host_run_of(w, &run, 2).started_ms, assigned_ms);
     assert_int_equal(host_run_of(w, &run, 2).completed_ms, assigned_ms + SECOND);
+}
+
+static void a_host_cannot_backdate_its_run(void **state)
+{
+    backdate(*state, "a", false);
+    backdate(*state, "b", true);
 }
 
 static void no_host_is_no_success(void **state)

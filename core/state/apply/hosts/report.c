@@ -109,10 +109,12 @@ static bool fits(const struct rollout *r, const struct host_run *run, const stru
 }
 
 /* The clock of the host may be behind. Retention would delete a run that seems to have ended long ago. */
-static int64_t bounded_start(const struct apply *a, const struct host_run *run, int64_t started_ms)
+static int64_t bounded_start(const struct rollout *r, const struct host_run *run, int64_t started_ms)
 {
-    const int64_t assigned_ms = run->latest_start_ms - HOST_START_WITHIN_MS - (a->now_ms - a->wall_ms);
-    return started_ms > 0 && started_ms < assigned_ms ? assigned_ms : started_ms;
+    /* A host run that has ended does not keep the time of its assignment. */
+    const int64_t stamp_ms = run->phase == HOST_ENDED ? r->row.begun_ms : run->latest_start_ms - HOST_START_WITHIN_MS;
+    const int64_t earliest_ms = stamp_ms - (r->a->now_ms - r->a->wall_ms);
+    return started_ms > 0 && started_ms < earliest_ms ? earliest_ms : started_ms;
 }
 
 static enum status report_one(struct rollout *r, const struct host_report *item, const char node[NODE_TEXT_SIZE])
@@ -126,7 +128,7 @@ static enum status report_one(struct rollout *r, const struct host_report *item,
     r->is_reported = true;
     struct host_run run = before;
     struct run_report report = item->report;
-    report.started_ms = bounded_start(r->a, &run, report.started_ms);
+    report.started_ms = bounded_start(r, &run, report.started_ms);
     memcpy(run.node, node, sizeof run.node);
     if (!item->has_output)
         run.node[0] = '\0';
