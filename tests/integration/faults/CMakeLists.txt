@@ -20,3 +20,6 @@ foreach(size_and_backend "3 lmdb" "5 sqlite")
   set_tests_properties(faults.mix.${size} PROPERTIES LABELS faults RESOURCE_LOCK faults COST 2000 TIMEOUT 600
     ENVIRONMENT "${faults_environment}")
 endforeach()
+
+add_test(NAME faults.hosts COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_hosts.py --backend lmdb --seed 2)
+set_tests_properties(faults.hosts PROPERTIES LABELS faults RESOURCE_LOCK faults COST 2000 TIMEOUT 600 ENVIRONMENT "${faults_environment}")

@@ -1,5 +1,6 @@
 """The faults of one host, as contexts like those of faults.py. `effects` tells check_hosts.py what a fault may cause."""
 import signal
+import time
 from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Callable
@@ -64,16 +65,15 @@ def reboot(host, _):
 
 
 @fault(SILENCES, KILLS)
-def old_journal(host, rng):
-    """The machine boots from a copy of its disk, so the journal lacks attempts that have started. Its results were not delivered."""
-    copy, seconds = host.folder / "old-data", rng.uniform(1, 3)
-    frozen = host.freeze()
+def old_journal(host, _):
+    """The machine boots from a copy of its disk. If a command begins within 6 s, the copy's journal lacks that running attempt."""
+    copy, frozen, begin = host.folder / "old-data", host.freeze(), time.monotonic()
     run("cp", "-a", "--sparse=always", host.data, copy)
     send(frozen, signal.SIGCONT)
-    faults.run_for(seconds)
+    wait_for(lambda: host.pids("trace") - frozen or time.monotonic() > begin + 6, "a new command")
     host.power_off()
     host.put_back(copy)
-    yield f"{seconds:.1f} s back"
+    yield f"{time.monotonic() - begin:.1f} s back"
     host.power_on()
 
 

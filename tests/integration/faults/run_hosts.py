@@ -2,7 +2,7 @@
 
     python3 -B tests/integration/faults/run_hosts.py [--backend NAME] [--seed N] [--rounds N]
 
-The exit code is 0 if every rule of docs/internals/faults.md holds. A round has each fault of hosts, and takes about 80 s.
+The exit code is 0 if every rule of docs/internals/faults.md holds. A round has each fault of hosts, and takes about 90 s.
 """
 import argparse
 import json
@@ -123,7 +123,7 @@ class Test:
 
     def step(self, node_fault, hosts, names):
         with ExitStack() as stack:
-            for host, name in zip(self.rng.sample(hosts, len(names)), names):
+            for host, name in zip(hosts, names):
                 stack.enter_context(self.host_fault(name, host))
             stack.enter_context(self.node_fault(node_fault))
             run_for(self.rng.uniform(1.5, 6))
@@ -135,10 +135,12 @@ class Test:
         node_faults = [NO_AGENTS, *(FAULTS[self.rng.choice(KINDS[kind])] for kind in NODE_KINDS)]
         self.rng.shuffle(node_faults)
         with self.outage() as others:
-            rebooted = self.rng.sample(others, len(REBOOTS))
+            with_long_runs = self.rng.choice([h for h in others if h.name.startswith("web")])  # for old_journal
+            rebooted = [self.rng.choice([h for h in others if h is not with_long_runs]), with_long_runs]
             self.step(node_faults.pop(), rebooted, REBOOTS)
             for fault in node_faults:
-                self.step(fault, [h for h in others if h not in rebooted], [next(self.deck) for _ in range(HOST_FAULTS_AT_ONCE)])
+                hosts = self.rng.sample([h for h in others if h not in rebooted], HOST_FAULTS_AT_ONCE)
+                self.step(fault, hosts, [next(self.deck) for _ in hosts])
             wait_for(self.follow_reboots, "the rebooted hosts to be back", PATIENCE_S)
         self.upgrade()
 
