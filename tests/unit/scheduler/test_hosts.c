@@ -256,7 +256,9 @@ static void absent_hosts_wait_until_the_next_due_time(void **state)
     set_presence(w, 1, PRESENCE_UP);
     world_finish_all(w, RUN_SUCCESS);
     world_pass(w, 9 * MINUTE);
-    assert_ended(w->f, &run, RUN_SUCCESS, "");
+    assert_ended(w->f, &run, RUN_SUCCESS, "host_absent");
+    assert_member(w, &run, "error", "1 of 6 hosts missed the run: web-2");
+    assert_int_equal(troubles_of(w, 1), TROUBLE_MISSED);
     assert_int_equal(rollout_of(w, &run).counts[RUN_SUCCESS], 4);
     assert_int_equal(host_run_of(w, &run, 2).reason, REASON_HOST_ABSENT);
     assert_int_equal(host_run_of(w, &run, 3).reason, REASON_HOST_DRAINING);
@@ -420,7 +422,7 @@ static void hosts_that_are_lost_together_are_one_message(void **state)
     }
 }
 
-/* CHRONOS_TEST_HOSTS sets the number of hosts. */
+/* CHRONOS_TEST_HOSTS sets the number of hosts, at least 601. */
 static void old_rounds_shrink_and_expire(void **state)
 {
     const uint32_t hosts = getenv("CHRONOS_TEST_HOSTS") != NULL ? (uint32_t)atoi(getenv("CHRONOS_TEST_HOSTS")) : 1100;
@@ -542,6 +544,27 @@ static void edits_leave_an_open_round_as_it_is(void **state)
     assert_int_equal(rollout_of(w, &run).counts[RUN_SUCCESS], 6);
     const struct id next = world_trigger(w, job, NULL);
     assert_member(w, &next, "host", "web-1");
+}
+
+static void a_drained_host_does_no_work(void **state)
+{
+    struct world *w = *state;
+    const uint64_t all = world_create(w, host_job("all", "*", true)),
+                   one = world_create(w, host_job("one", "web-1", true));
+    const struct id run = world_trigger(w, all, NULL);
+    end_on(w, 1, RUN_FAILED);
+    end_on(w, 2, RUN_FAILED);
+    world_finish_all(w, RUN_SUCCESS);
+    assert_int_equal(world_edit_host(w, (struct host_edit){.host = 1, .changes = HOST_SETS_DRAINING, .is_draining = 1}),
+                     STATUS_OK);
+    const struct id replay = world_trigger(w, all, &run);
+    world_finish_all(w, RUN_SUCCESS);
+    assert_ended(w->f, &replay, RUN_FAILED, "host_draining");
+    assert_member(w, &replay, "error", "1 of 2 hosts missed the run: web-1");
+    const struct id again = world_trigger(w, all, &replay);
+    assert_ended(w->f, &again, RUN_FAILED, "host_draining");
+    (void)world_trigger(w, one, NULL);
+    assert_int_equal(troubles_of(w, one), TROUBLE_MISSED);
 }
 
 static void pause_all_jobs(struct world *w, int64_t ms)
@@ -941,6 +964,7 @@ int main(void)
         CASE(runs_do_not_pile_up_behind_an_unknown_one),
         CASE(a_run_that_never_starts_ends_without_a_timeout),
         CASE(edits_leave_an_open_round_as_it_is),
+        CASE(a_drained_host_does_no_work),
         CASE(a_pause_holds_further_hosts_and_retries),
         CASE(a_quarantine_stops_a_round),
         CASE(old_rounds_count_for_the_size_of_the_history),

@@ -178,6 +178,13 @@ static bool is_job_paused(struct invocation *invocation, const cJSON *run)
     return is_paused;
 }
 
+/* A pause holds the hosts of all other runs. */
+static bool is_asked_for(const cJSON *run)
+{
+    const char *trigger = member_string(run, "trigger");
+    return trigger != NULL && (strcmp(trigger, "manual") == 0 || strcmp(trigger, "replay") == 0);
+}
+
 /* `job` NULL: of all jobs that a pause holds. */
 static void warn_of_runs(struct invocation *invocation, const char *job, const char *status)
 {
@@ -190,7 +197,7 @@ static void warn_of_runs(struct invocation *invocation, const char *job, const c
     cJSON_ArrayForEach(run, cJSON_GetObjectItemCaseSensitive(list, "executions")) {
         const int64_t pending = member_int(rollout_counts(run), "pending", 0);
         if (pending > 0 && !member_true(rollout_counts(run), "paused") && member_string(run, "id") != NULL &&
-            (job != NULL || is_job_paused(invocation, run)))
+            (job != NULL || (is_asked_for(run) && is_job_paused(invocation, run))))
             complain(member_string(run, "job_name"),
                      "warning: a rollout goes on unchanged, and %" PRId64
                      " more %s start; to stop that: chronosctl run pause %s (or run cancel)",

@@ -106,6 +106,52 @@ static void end_without_failure(const struct rollout_row *row, struct run_end *e
     }
 }
 
+struct missing {
+    struct rollout *r;
+    struct host_names names;
+    int64_t count;
+    enum reason reason;
+    enum status status;
+};
+
+/* A replay of failed hosts owes a run to each host that still exists. Other rounds leave some out by plan. */
+static bool add_missed(void *arg, const struct host_run *run)
+{
+    struct missing *m = arg;
+    struct host_row host;
+    const bool is_replay = !id_is_zero(&m->r->row.failed_of);
+    if (run->outcome != RUN_SKIPPED ||
+        !(is_replay || run->reason == REASON_HOST_ABSENT || run->reason == REASON_HOST_PAUSED))
+        return true;
+    const enum status status = state_get_host(&m->r->view, run->host, &host, m->r->a->err);
+    m->status = or_absent(status);
+    if (!status && (is_replay || !host.is_ephemeral || run->reason != REASON_HOST_ABSENT)) {
+        m->count++;
+        m->reason = run->reason;
+        host_names_add(&m->names, host.name);
+    }
+    return !m->status;
+}
+
+/* A success with a reason makes the job's health `missed`. */
+static enum status name_missed(struct rollout *r, struct ending *e)
+{
+    struct missing m = {.r = r};
+    const bool is_replay = !id_is_zero(&r->row.failed_of);
+    if (r->row.counts[RUN_SKIPPED] == 0 || e->end.status == RUN_CANCELLED || r->row.stop != REASON_NONE)
+        return STATUS_OK;
+    enum status status = state_walk_host_runs(&r->view, &r->id, 0, add_missed, &m, r->a->err);
+    if (status || m.status || m.count == 0)
+        return status ? status : m.status;
+    (void)snprintf(e->error, sizeof e->error, "%" PRId64 " of %" PRId64 " host%s missed the run: %s", m.count,
+                   rollout_total(&r->row), rollout_total(&r->row) == 1 ? "" : "s", m.names.text);
+    e->end.error = e->error;
+    e->end.reason = m.reason;
+    if (is_replay)
+        e->end.status = RUN_FAILED;
+    return STATUS_OK;
+}
+
 static enum status end_of_round(struct rollout *r, const struct open_run *run, struct ending *e)
 {
     const struct rollout_row *row = &r->row;
@@ -113,7 +159,7 @@ static enum status end_of_round(struct rollout *r, const struct open_run *run, s
         e->end.duration_ms = r->a->wall_ms > run->started_ms ? r->a->wall_ms - run->started_ms : 0;
     if (rollout_failed(row) == 0) {
         end_without_failure(row, &e->end);
-        return STATUS_OK;
+        return name_missed(r, e);
     }
     enum status status = state_walk_host_runs(&r->view, &r->id, 0, name_failed, e, r->a->err);
     (void)snprintf(e->error, sizeof e->error, "%" PRId64 " of %" PRId64 " host%s failed: %s", rollout_failed(row),

@@ -227,11 +227,19 @@ static void set_blocked(struct health_row *health, const struct job_result *resu
     (void)snprintf(health->blocked.error, sizeof health->blocked.error, "%s", result->error);
 }
 
+/* Hosts that match did not get the run. Whoever has triggered it may have left long before that is known. */
+static bool has_missed_hosts(const struct job_result *result)
+{
+    const int64_t reason = result->end.reason;
+    return reason == REASON_HOST_ABSENT || reason == REASON_HOST_PAUSED || reason == REASON_HOST_DRAINING;
+}
+
 /* Skips by plan, such as an overlap or a pause, say nothing about the job. */
 static enum status count_skip(struct apply *a, uint64_t serial, const struct job_result *result)
 {
     const enum reason reason = (enum reason)result->end.reason;
-    bool is_missed = reason_loses_time(reason) && (result->flags & STEP_IS_TRIGGERED) == 0;
+    bool is_missed =
+        has_missed_hosts(result) || (reason_loses_time(reason) && (result->flags & STEP_IS_TRIGGERED) == 0);
     struct health_row health;
     if (!is_missed && reason != REASON_PARENT)
         return STATUS_OK;
@@ -245,14 +253,17 @@ static enum status count_skip(struct apply *a, uint64_t serial, const struct job
         set_blocked(&health, result);
     }
     status = save_health(a, serial, &health);
-    return status || reason != REASON_CATCHUP_WINDOW ? status : report(a, serial, result, EVENT_MISSED, 1);
+    const bool is_told = reason == REASON_CATCHUP_WINDOW || has_missed_hosts(result);
+    return status || !is_told ? status : report(a, serial, result, EVENT_MISSED, 1);
 }
 
 static enum status count_health(struct apply *a, uint64_t serial, struct job_marks *marks,
                                 const struct job_result *result, bool counts)
 {
-    if (result->end.status == RUN_SUCCESS)
-        return count_success(a, serial, marks, result, counts);
+    if (result->end.status == RUN_SUCCESS) {
+        enum status status = count_success(a, serial, marks, result, counts);
+        return status || !counts || !has_missed_hosts(result) ? status : count_skip(a, serial, result);
+    }
     if (!counts || result->end.status == RUN_CANCELLED)
         return STATUS_OK;
     return result->end.status == RUN_SKIPPED ? count_skip(a, serial, result) : count_failure(a, serial, marks, result);
