@@ -129,9 +129,14 @@ class RolloutTest(TestCase):
         self.addCleanup(self.fleet.await_status, "web-2", "up")
         self.addCleanup(self.fleet.agents["web-2"].call, "resume")
         self.fleet.await_status("web-2", "paused")
-        results = self.fleet.results(self.fleet.run("drain")["id"])
+        run = self.fleet.run("drain")["id"]
+        results = self.fleet.results(run)
         self.assertEqual((results["web-1"], results["web-2"]), (("skipped", "host_draining"), ("skipped", "host_paused")))
         self.assertEqual(sorted(self.fleet.started("drain")), WEB[2:])
+        self.node.patch("/api/v1/hosts/web-1", {"draining": False})
+        replay = self.node.ended(self.post(f"runs/{run}/replay", {"hosts": "failed"}, 202)["id"])
+        self.assertEqual((replay["status"], replay["error"]), ("failed", "1 of 2 hosts missed the run: web-2"))
+        self.assertEqual(self.fleet.started(replay["id"]), ["web-1"])
 
     def test_an_absent_host_gets_its_run_while_the_job_waits(self):
         agent = Agent("late").join(token(self.node))

@@ -80,7 +80,7 @@ bool host_status_is_failure(unsigned status)
 
 unsigned host_run_status(const struct host_run *run)
 {
-    if (run->phase == HOST_UNKNOWN)
+    if (run->phase == HOST_UNKNOWN || run->reason == REASON_RESTORED) /* the old cluster may have done its work */
         return HOST_STATUS_UNKNOWN;
     return run->phase == HOST_ENDED ? run->outcome : run->phase == HOST_RUNNING ? RUN_RUNNING : RUN_PENDING;
 }

@@ -224,7 +224,8 @@ class JobCheck:
             return all(t["exit_code"] for t in traces) and not self.is_movable and was_hit(due - RECONNECT_S, SILENCES)
         if status != "skipped" or traces:
             return False
-        return {"overlap": self.overlapped, "rollout_stopped": self.had_to_stop}.get(reason, lambda *_: False)(run, hosts, end)
+        checks = {"overlap": self.overlapped, "host_lost": self.overlapped, "rollout_stopped": self.had_to_stop}
+        return checks.get(reason, lambda *_: False)(run, hosts, end)
 
     def overlapped(self, run, hosts, end):
         """Another run was active, or a fault kept its assignment or its result on the way."""

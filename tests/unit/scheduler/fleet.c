@@ -148,10 +148,24 @@ struct apply_result world_apply(struct world *w, struct buffer *command)
     return result;
 }
 
+static const struct team *team_of(void *arg, const struct teams *teams, uint64_t serial)
+{
+    struct world *w = arg;
+    struct state_view view;
+    OK(state_view_begin(w->f->state, &view, &failure));
+    const struct team *team = teams_of_job(teams, &view, serial);
+    state_view_end(&view);
+    return team;
+}
+
 void world_elect(struct world *w)
 {
-    const struct scheduler_config config = {
-        .node_id = "n1", .misfire_threshold_ms = 10 * SECOND, .retention_ms = INT64_C(72) * HOUR, .seed = ++w->links};
+    const struct scheduler_config config = {.node_id = "n1",
+                                            .misfire_threshold_ms = 10 * SECOND,
+                                            .retention_ms = INT64_C(72) * HOUR,
+                                            .seed = ++w->links,
+                                            .team_of = team_of,
+                                            .arg = w};
     scheduler_free(w->scheduler);
     OK(scheduler_new(&config, &w->scheduler, &failure));
     READ(w, scheduler_load(w->scheduler, &view, &failure));

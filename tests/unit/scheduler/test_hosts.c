@@ -43,6 +43,14 @@ static void assert_member(struct world *w, const struct id *run, const char *key
     cJSON_Delete(json);
 }
 
+static int hosts_of(struct world *w, const struct id *run, const char *status)
+{
+    cJSON *json = text_of(w->f, run);
+    const int count = cJSON_GetObjectItem(cJSON_GetObjectItem(json, "hosts"), status)->valueint;
+    cJSON_Delete(json);
+    return count;
+}
+
 static int64_t troubles_of(struct world *w, uint64_t job)
 {
     struct state_view view;
@@ -398,6 +406,9 @@ static void deletion_and_restore_end_a_round(void **state)
     world_elect(w);
     world_pass(w, MINUTE);
     assert_ended(w->f, &open, RUN_LOST, "restored");
+    const struct host_run last = host_run_of(w, &open, 6);
+    assert_int_equal(host_run_status(&last), HOST_STATUS_UNKNOWN);
+    assert_true(hosts_of(w, &open, "unknown") == 6 && hosts_of(w, &open, "failed") == 0);
     assert_true(census_of(w).open_runs == 0 && census_of(w).lost == 6);
 }
 
@@ -497,8 +508,9 @@ static void runs_do_not_pile_up_behind_an_unknown_one(void **state)
     for (int i = 0; i < 2; i++) {
         const struct job_marks marks = marks_of(w->f, jobs[i]);
         assert_int_equal(marks.active, 1);
-        assert_ended(w->f, &marks.newest, RUN_SKIPPED, "overlap");
+        assert_ended(w->f, &marks.newest, RUN_SKIPPED, i == 0 ? "overlap" : "host_lost");
     }
+    assert_int_equal(troubles_of(w, jobs[1]), TROUBLE_FAILED | TROUBLE_MISSED);
 }
 
 static void a_run_that_never_starts_ends_without_a_timeout(void **state)
@@ -657,6 +669,276 @@ static void old_rounds_count_for_the_size_of_the_history(void **state)
     world_check(w);
     world_pass(w, INT64_C(74) * HOUR);
     assert_int_equal(history_bytes(w), 0);
+}
+
+/* --- a job is healthy only if its work was done --- */
+
+static void a_paused_rollout_makes_later_ones_miss_its_hosts(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    spec.rules.at_once = 2;
+    const uint64_t job = world_create(w, spec);
+    const struct id run = world_trigger(w, job, NULL), overlapping = world_trigger(w, job, NULL);
+    assert_ended(w->f, &overlapping, RUN_SKIPPED, "overlap");
+    assert_int_equal(troubles_of(w, job), 0);
+    assert_int_equal(world_control(w, &run, ROLLOUT_PAUSE, 0), STATUS_OK);
+    end_on(w, 1, RUN_SUCCESS);
+    const struct id next = world_trigger(w, job, NULL);
+    end_on(w, 1, RUN_SUCCESS);
+    assert_ended(w->f, &next, RUN_SUCCESS, "rollout");
+    assert_member(w, &next, "error", "4 of 6 hosts missed the run: web-3, web-4, web-5, web-6");
+    assert_int_equal(troubles_of(w, job), TROUBLE_MISSED);
+    assert_int_equal(world_control(w, &run, ROLLOUT_RESUME, 0), STATUS_OK);
+    world_finish_all(w, RUN_SUCCESS);
+    const struct id replay = world_trigger(w, job, &next);
+    world_finish_all(w, RUN_SUCCESS);
+    assert_int_equal(hosts_of(w, &replay, "success"), 4);
+    assert_int_equal(troubles_of(w, job), 0);
+}
+
+static void a_name_that_is_no_host_misses_the_run(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "", true);
+    spec.rules.hosts = TEXTS("web-1\0web-7\0db-*");
+    const uint64_t job = world_create(w, spec);
+    const struct id run = world_trigger(w, job, NULL);
+    set_presence(w, 1, PRESENCE_LOST);
+    assert_int_equal(world_control(w, &run, ROLLOUT_GIVE_UP, 1), STATUS_OK);
+    set_presence(w, 1, PRESENCE_UP);
+    world_add_hosts(w, 1);
+    end_on(w, 1, RUN_SUCCESS);
+    assert_ended(w->f, &run, RUN_SUCCESS, "no_host");
+    assert_member(w, &run, "error", "1 of 2 hosts missed the run: web-7");
+    assert_int_equal(troubles_of(w, job), TROUBLE_MISSED);
+    (void)world_trigger(w, job, NULL);
+    end_on(w, 7, RUN_SUCCESS);
+    assert_int_equal(world_edit_host(w, (struct host_edit){.host = 7, .changes = HOST_REMOVES}), STATUS_OK);
+    end_on(w, 1, RUN_SUCCESS);
+    assert_int_equal(troubles_of(w, job), 0);
+    const struct id last = world_trigger(w, job, NULL);
+    end_on(w, 1, RUN_SUCCESS);
+    assert_member(w, &last, "error", "1 of 2 hosts missed the run: web-7");
+    assert_int_equal(troubles_of(w, job), TROUBLE_MISSED);
+}
+
+static void a_newer_round_hides_only_failures_that_it_has_repeated(void **state)
+{
+    struct world *w = *state;
+    struct job_spec ops = host_job(NOTIFIER_PREFIX "ops", "", false);
+    ops.rules = (struct job_rules){.tells = 1 << EVENT_FAILED};
+    const uint64_t notifier = world_create(w, ops), job = world_create(w, host_job("a", "*", true));
+    for (uint32_t is_repeated = 2; is_repeated-- > 0;) {
+        const struct id run = world_trigger(w, job, NULL);
+        end_on(w, 1, is_repeated ? RUN_FAILED : RUN_SUCCESS);
+        const struct id next = world_trigger(w, job, NULL);
+        end_on(w, 1, RUN_SUCCESS);
+        assert_ended(w->f, &next, RUN_SUCCESS, "");
+        if (!is_repeated)
+            set_presence(w, 2, PRESENCE_LOST);
+        for (uint32_t host = is_repeated ? 2 : 3; host <= 6; host++)
+            end_on(w, host, RUN_SUCCESS);
+        assert_ended(w->f, &run, RUN_FAILED, "");
+        assert_int_equal(troubles_of(w, job), is_repeated ? 0 : TROUBLE_FAILED);
+        assert_int_equal(marks_of(w->f, notifier).active, !is_repeated);
+    }
+    end_on(w, 2, RUN_SUCCESS);
+    assert_int_equal(troubles_of(w, job), 0);
+}
+
+static void a_cancelled_run_does_not_fail_by_silence(void **state)
+{
+    struct world *w = *state;
+    const uint64_t job = world_create(w, host_job("a", "*", true));
+    for (uint32_t has_failed = 0; has_failed < 2; has_failed++) {
+        const struct id run = world_trigger(w, job, NULL);
+        end_on(w, 1, has_failed ? RUN_FAILED : RUN_SUCCESS);
+        world_cancel(w, &run);
+        set_presence(w, 2, PRESENCE_LOST);
+        for (uint32_t host = 3; host <= 6; host++)
+            end_on(w, host, RUN_CANCELLED);
+        assert_ended(w->f, &run, has_failed ? RUN_FAILED : RUN_CANCELLED, has_failed ? "" : "user");
+        assert_member(w, &run, "error",
+                      has_failed ? "2 of 6 hosts failed: web-1, web-2" : "1 of 6 hosts may still run it: web-2");
+        set_presence(w, 2, PRESENCE_UP);
+        end_on(w, 2, RUN_CANCELLED);
+    }
+}
+
+/* All hosts fail, and the last one has an error of its own. */
+static struct id fail_with(struct world *w, uint64_t job, const char *error, const char *last)
+{
+    const struct id run = world_trigger(w, job, NULL);
+    for (uint32_t host = 1; host <= w->host_count; host++) {
+        struct buffer command = command_buffer();
+        const char *text = host < w->host_count ? error : last;
+        const struct host_report item = {.host = host,
+                                         .report = {.execution = run,
+                                                    .attempt = 1,
+                                                    .kind = REPORT_FINISHED,
+                                                    .outcome = RUN_FAILED,
+                                                    .error = {text, strlen(text)}}};
+        host_report_encode("n1", &item, 1, &command);
+        assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    }
+    w->sent_count = 0;
+    return run;
+}
+
+#define TWELVE_FAILED                                                                                                  \
+    "12 of 12 hosts failed: web-1, web-2, web-3, web-4, web-5, web-6, web-7, web-8, web-9, web-10, ..."
+
+static void a_common_error_is_the_cause(void **state)
+{
+    struct world *w = *state;
+    char longest[ERROR_TEXT_SIZE] = "", cut[ERROR_TEXT_SIZE] = TWELVE_FAILED ": ";
+    for (size_t at = 0; at < RUN_ERROR_MAX; at += 2)
+        memcpy(longest + at, "\xc3\xa4", 2);
+    memcpy(cut + strlen(cut), longest, (RUN_ERROR_MAX - strlen(cut)) / 2 * 2);
+    world_add_hosts(w, 6);
+    const uint64_t job = world_create(w, host_job("a", "*", true));
+    const struct id same = fail_with(w, job, "no user", "no user"), mixed = fail_with(w, job, "no user", "no space");
+    const struct id large = fail_with(w, job, longest, longest);
+    assert_member(w, &same, "error", TWELVE_FAILED ": no user");
+    assert_member(w, &mixed, "error", TWELVE_FAILED);
+    assert_member(w, &large, "error", cut);
+}
+
+/* Lets all runs succeed: there are so many, and each host had each of them. */
+static void expect_whole_rounds(struct world *w, uint32_t count, const char *trigger)
+{
+    world_finish_all(w, RUN_SUCCESS);
+    assert_int_equal(count_rows(w->f, STATE_OPEN), 0);
+    assert_int_equal(w->round_count, count);
+    for (uint32_t i = 0; i < count; i++) {
+        assert_ended(w->f, &w->rounds[i].execution, RUN_SUCCESS, "");
+        assert_member(w, &w->rounds[i].execution, "trigger", trigger);
+        assert_int_equal(hosts_of(w, &w->rounds[i].execution, "success"), 6);
+    }
+}
+
+static struct job_spec hourly(void)
+{
+    struct job_spec spec = host_job("a", "*", true);
+    spec.schedules[0] = "0 * * * *";
+    spec.rules.at_once = 2;
+    return spec;
+}
+
+static void a_backfill_gives_each_time_to_each_host(void **state)
+{
+    struct world *w = *state;
+    struct buffer command = command_buffer();
+    const uint64_t job = world_create(w, hourly());
+    const int64_t from_ms = START_MS - 4 * HOUR;
+    backfill_encode(&(struct backfill){.step = BACKFILL_BEGIN,
+                                       .job = w->jobs[job].id,
+                                       .id = fixture_id(w->f),
+                                       .row = {.from_ms = from_ms,
+                                               .to_ms = from_ms + 2 * HOUR + MINUTE,
+                                               .parallel = 2,
+                                               .total = 3,
+                                               .cursor_ms = from_ms - 1}},
+                    &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    set_presence(w, 6, PRESENCE_LOST);
+    world_finish_all(w, RUN_SUCCESS);
+    world_pass(w, MINUTE);
+    set_presence(w, 6, PRESENCE_UP);
+    expect_whole_rounds(w, 3, "backfill");
+}
+
+static void a_catch_up_gives_each_time_to_each_host(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = hourly();
+    spec.missed_policy = MISSED_POLICY_EXECUTE_ALL;
+    const uint64_t job = world_create(w, spec);
+    w->f->now_ms += 3 * HOUR + MINUTE;
+    world_elect(w);
+    world_restart_node(w);
+    for (uint32_t host = 1; host <= 6; host++)
+        set_presence(w, host, PRESENCE_UP);
+    expect_whole_rounds(w, 3, "catchup");
+    assert_int_equal(troubles_of(w, job), 0);
+}
+
+static void max_runs_counts_rounds(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = hourly();
+    spec.rules.max_runs = 2;
+    const uint64_t job = world_create(w, spec);
+    for (int hours = 0; hours < 4; hours++) {
+        world_pass(w, HOUR);
+        world_finish_all(w, RUN_SUCCESS);
+    }
+    expect_whole_rounds(w, 2, "schedule");
+    assert_false(spec_of(w->f, job).enabled);
+}
+
+static void max_running_counts_rounds(void **state)
+{
+    static const char team[] = "{\"name\":\"t\",\"name_prefix\":\"t-\",\"max_running\":1}";
+    struct world *w = *state;
+    struct buffer command = command_buffer();
+    resource_put_encode(&(struct resource_put){.kind = RESOURCE_TEAM, .name = "t", .document = {team, sizeof team - 1}},
+                        &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    for (int i = 0; i < 2; i++) {
+        struct job_spec spec = host_job(i == 0 ? "t-a" : "t-b", "*", true);
+        spec.schedules[0] = "0 * * * *";
+        (void)world_create(w, spec);
+    }
+    world_pass(w, HOUR + MINUTE);
+    assert_int_equal(w->sent_count, 6);
+    world_elect(w);
+    for (uint32_t host = 1; host <= 5; host++)
+        end_on(w, host, RUN_SUCCESS);
+    assert_int_equal(w->sent_count, 1);
+    expect_whole_rounds(w, 2, "schedule");
+}
+
+static uint64_t depend(struct world *w, const char *name, uint64_t first_parent, uint64_t last_parent)
+{
+    struct buffer command = command_buffer(), parents = command_buffer();
+    struct job_spec spec = host_job(name, "*", true);
+    spec.id = fixture_id(w->f);
+    spec.serial = last_parent + 1;
+    while (w->jobs[spec.serial].serial != 0)
+        spec.serial++;
+    for (uint64_t parent = first_parent; parent <= last_parent; parent++, spec.rules.depends_count++) {
+        buffer_append(&parents, w->jobs[parent].id.bytes, sizeof spec.id.bytes);
+        buffer_append_char(&parents, (char)LINK_ON_SUCCESS);
+    }
+    w->jobs[spec.serial] = spec;
+    job_put_encode(&(struct job_put){.id = spec.id, .spec = spec, .document = {"{\"name\":\"x\"}", 12}}, &command);
+    command_add_field(&command, COMMAND_FIELD_DEPENDS, buffer_bytes(&parents));
+    buffer_deinit(&parents);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    return spec.serial;
+}
+
+static void a_join_waits_for_all_hosts(void **state)
+{
+    struct world *w = *state;
+    const uint64_t root = world_create(w, host_job("root", "web-1", false));
+    const uint64_t left = depend(w, "left", root, root), right = depend(w, "right", root, root);
+    const uint64_t joined = depend(w, "joined", left, right);
+    for (uint32_t fails = 0; fails < 2; fails++) {
+        (void)world_trigger(w, root, NULL);
+        end_on(w, 1, RUN_SUCCESS);
+        assert_int_equal(world_report(w, 0, 11, REPORT_FINISHED, RUN_SUCCESS, ""), STATUS_OK);
+        world_pass(w, MINUTE);
+        assert_int_equal(w->sent_count, 1);
+        end_on(w, w->sent[0].host, fails ? RUN_FAILED : RUN_SUCCESS);
+        assert_int_equal(w->sent_count, fails ? 0 : 6);
+        world_finish_all(w, RUN_SUCCESS);
+        const struct job_marks marks = marks_of(w->f, joined);
+        assert_ended(w->f, &marks.newest, fails ? RUN_SKIPPED : RUN_SUCCESS, fails ? "parent" : "");
+    }
+    assert_int_equal(troubles_of(w, joined), TROUBLE_BLOCKED);
 }
 
 /* --- limits --- */
@@ -968,6 +1250,16 @@ int main(void)
         CASE(a_pause_holds_further_hosts_and_retries),
         CASE(a_quarantine_stops_a_round),
         CASE(old_rounds_count_for_the_size_of_the_history),
+        CASE(a_paused_rollout_makes_later_ones_miss_its_hosts),
+        CASE(a_name_that_is_no_host_misses_the_run),
+        CASE(a_newer_round_hides_only_failures_that_it_has_repeated),
+        CASE(a_cancelled_run_does_not_fail_by_silence),
+        CASE(a_common_error_is_the_cause),
+        CASE(a_backfill_gives_each_time_to_each_host),
+        CASE(a_join_waits_for_all_hosts),
+        CASE(a_catch_up_gives_each_time_to_each_host),
+        CASE(max_runs_counts_rounds),
+        CASE(max_running_counts_rounds),
         CASE(sizes_have_limits),
         CASE(an_ended_token_makes_space),
         CASE(waits_have_limits),

@@ -125,15 +125,25 @@ static int append_grid(struct invocation *invocation, const cJSON *grid)
     return EXIT_CODE_OK;
 }
 
+static bool member_is(const cJSON *run, const char *key, const char *text)
+{
+    return member_string(run, key) != NULL && strcmp(member_string(run, key), text) == 0;
+}
+
 static void append_advice(struct invocation *invocation, const cJSON *run)
 {
     const cJSON *counts = rollout_counts(run);
     const char *id = member_string(run, "id");
     struct buffer *out = &invocation->out;
     const bool is_paused = !is_terminal(run) && member_true(counts, "paused");
-    const bool has_unknown = member_int(counts, "unknown", 0) > 0;
-    const bool has_failed = is_terminal(run) && (has_unknown || member_int(counts, "failed", 0) > 0);
-    buffer_append_string(out, is_paused || has_unknown || has_failed ? "\n" : "");
+    const bool is_restored = member_is(run, "reason", "restored");
+    const bool has_unknown = !is_restored && member_int(counts, "unknown", 0) > 0;
+    const bool has_failed = is_terminal(run) && !is_restored && !member_is(run, "status", "cancelled") &&
+                            (has_unknown || member_int(counts, "failed", 0) > 0);
+    buffer_append_string(out, is_paused || is_restored || has_unknown || has_failed ? "\n" : "");
+    if (is_restored)
+        buffer_append_string(out,
+                             "The unknown hosts may have run it. Check there before a replay: chronos agent status\n");
     if (is_paused)
         buffer_appendf(out, "To continue: chronosctl run resume %s\n", id);
     if (has_unknown)

@@ -6,6 +6,7 @@ struct lane_count {
     struct fleet_key front;
     uint32_t entries[LANE_UNKNOWN + 1]; /* of other runs; COMING and WAITING only of older ones */
     bool has_newer_admitted, has_newer_waiting;
+    struct id holder; /* the oldest other run that is admitted; zero: none */
     uint32_t reads;
 };
 
@@ -18,6 +19,8 @@ static bool count_entry(void *arg, struct bytes key, struct bytes row)
     const int order = memcmp((const uint8_t *)key.data + c->front.size, c->r->id.bytes, ID_SIZE);
     const uint8_t entry = ((const uint8_t *)row.data)[1] & LANE_UNKNOWN;
     c->reads++;
+    if (order != 0 && entry == LANE_ADMITTED && id_is_zero(&c->holder))
+        memcpy(c->holder.bytes, (const uint8_t *)key.data + c->front.size, ID_SIZE);
     c->entries[entry] += order < 0 || (order > 0 && entry >= LANE_ADMITTED);
     c->has_newer_admitted |= order > 0 && entry >= LANE_ADMITTED;
     c->has_newer_waiting |= order > 0 && entry == LANE_WAITING;
@@ -75,6 +78,25 @@ static bool is_in_the_way(const struct rollout *r, const struct lane_count *c)
                          : c->entries[LANE_UNKNOWN] > 0;
 }
 
+/* An overlap is by plan only if the other run goes on: not if it is unknown, or waits in a paused rollout. */
+static enum status blame_holder(struct rollout *r, uint32_t host, const struct lane_count *c, enum reason *reason)
+{
+    struct rollout_row holder;
+    struct host_run run;
+    if (c->entries[LANE_UNKNOWN] > 0)
+        *reason = REASON_HOST_LOST;
+    if (c->entries[LANE_UNKNOWN] > 0 || id_is_zero(&c->holder))
+        return STATUS_OK;
+    r->budget -= 2;
+    enum status status = state_get_rollout(&r->view, &c->holder, &holder, r->a->err);
+    if (status || !holder.is_paused)
+        return or_absent(status);
+    status = state_get_host_run(&r->view, &c->holder, host, &run, r->a->err);
+    if (!status && !host_run_is_sent(&run))
+        *reason = REASON_ROLLOUT;
+    return or_absent(status);
+}
+
 enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *ret)
 {
     struct lane_count c;
@@ -85,5 +107,6 @@ enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *re
         .waits = is_blocked,
         .waits_for_newer = c.has_newer_admitted,
         .is_replaced = c.has_newer_waiting && !r->row.keeps_turn && r->plan.concurrency == CONCURRENCY_REPLACE};
-    return status;
+    const bool is_overlap = ret->skipped_as == REASON_OVERLAP || ret->skipped_as == REASON_MAX_CONCURRENT;
+    return status || !is_overlap ? status : blame_holder(r, host, &c, &ret->skipped_as);
 }

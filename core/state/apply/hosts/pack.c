@@ -17,8 +17,10 @@ static enum status ask_for_packing(struct rollout *r, const struct id *execution
 enum status rollout_retire(struct rollout *r)
 {
     struct fleet_job *job = &r->job;
-    enum status status =
-        rollout_open_count(&r->row) == 0 ? drop_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_PLAN, 0)) : STATUS_OK;
+    const bool may_be_corrected = r->row.is_all && r->row.counts[RUN_LOST] > 0; /* that needs the names in its plan */
+    enum status status = rollout_open_count(&r->row) == 0 && !may_be_corrected
+                             ? drop_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_PLAN, 0))
+                             : STATUS_OK;
     if (status || !r->row.is_all)
         return status;
     if (r->row.stop == REASON_NONE && r->row.counts[RUN_SUCCESS] > 0 &&

@@ -75,16 +75,63 @@ enum status rollout_keep_attempt(struct rollout *r, const struct host_run *one)
 struct ending {
     struct run_end end;
     struct shown_texts texts;
-    struct host_names failed;
     char error[ERROR_TEXT_SIZE];
 };
 
-static bool name_failed(void *arg, const struct host_run *run)
+struct failures {
+    struct host_names names;
+    char cause[ERROR_TEXT_SIZE]; /* the error that all have; "": none */
+    bool has_any, has_answer;    /* has_answer: a failure is known, and not only assumed */
+};
+
+static bool add_failed(void *arg, const struct host_run *run)
 {
-    struct ending *e = arg;
-    if (host_status_is_failure(host_run_status(run)) && !run->is_packed)
-        host_names_add(&e->failed, run->name);
-    return !e->failed.is_full;
+    struct failures *f = arg;
+    if (!host_status_is_failure(host_run_status(run)))
+        return true;
+    if (!run->is_packed)
+        host_names_add(&f->names, run->name);
+    if (!f->has_any)
+        memcpy(f->cause, run->error, sizeof f->cause);
+    else if (strcmp(f->cause, run->error) != 0)
+        f->cause[0] = '\0';
+    f->has_any = true;
+    f->has_answer |= run->phase != HOST_UNKNOWN && !run->is_unanswered;
+    return !f->names.is_full || f->cause[0] != '\0' || !f->has_answer;
+}
+
+static void describe(struct ending *e, int64_t count, int64_t total, const char *what, const struct host_names *names)
+{
+    (void)snprintf(e->error, sizeof e->error, "%" PRId64 " of %" PRId64 " host%s %s: %s", count, total,
+                   total == 1 ? "" : "s", what, names->text);
+    e->end.error = e->error;
+}
+
+static void append_cause(struct ending *e, const char *cause)
+{
+    const size_t at = strlen(e->error) + 2;
+    if (cause[0] == '\0' || at >= RUN_ERROR_MAX)
+        return;
+    const size_t size = utf8_cut(cause, strlen(cause), RUN_ERROR_MAX - at);
+    memcpy(e->error + at - 2, ": ", 2);
+    memcpy(e->error + at, cause, size);
+    e->error[at + size] = '\0';
+}
+
+/* A run that a user has cancelled does not fail because a host is silent. */
+static enum status end_with_failure(struct rollout *r, struct ending *e)
+{
+    struct failures f = {.cause = ""};
+    enum status status = state_walk_host_runs(&r->view, &r->id, 0, add_failed, &f, r->a->err);
+    const bool is_cancelled = r->row.cancel == REASON_USER && !f.has_answer;
+    describe(e, rollout_failed(&r->row), rollout_total(&r->row), is_cancelled ? "may still run it" : "failed",
+             &f.names);
+    append_cause(e, f.has_answer ? f.cause : "");
+    e->end.status = is_cancelled ? RUN_CANCELLED : RUN_FAILED;
+    e->end.reason = is_cancelled                            ? REASON_USER
+                    : r->row.stop == REASON_ROLLOUT_STOPPED ? REASON_ROLLOUT_STOPPED
+                                                            : REASON_NONE;
+    return status;
 }
 
 /* A round that a person has cut short is no success, so that no dependent job takes it for one. */
@@ -112,7 +159,26 @@ struct missing {
     int64_t count;
     enum reason reason;
     enum status status;
+    const char *strangers[HOST_PATTERNS_MAX]; /* plain names in `hosts` that were no hosts; NULL: it was one */
+    uint32_t stranger_count;
 };
+
+static enum status find_strangers(struct missing *m)
+{
+    struct rollout *r = m->r;
+    struct host_row host;
+    for (const char *name = NULL;
+         m->stranger_count < HOST_PATTERNS_MAX && (name = texts_next(r->plan.rules.hosts, name)) != NULL;) {
+        if (!host_name_is_valid(name))
+            continue;
+        const enum status status = state_find_host(&r->view, name, &host, r->a->err);
+        if (or_absent(status))
+            return status;
+        if (status || host.serial > r->row.last_host)
+            m->strangers[m->stranger_count++] = name;
+    }
+    return STATUS_OK;
+}
 
 /* A replay of failed hosts owes a run to each host that still exists. Other rounds leave some out by plan. */
 static bool add_missed(void *arg, const struct host_run *run)
@@ -120,8 +186,12 @@ static bool add_missed(void *arg, const struct host_run *run)
     struct missing *m = arg;
     struct host_row host;
     const bool is_replay = !id_is_zero(&m->r->row.failed_of);
-    if (run->outcome != RUN_SKIPPED ||
-        !(is_replay || run->reason == REASON_HOST_ABSENT || run->reason == REASON_HOST_PAUSED))
+    const bool is_unplanned = run->reason == REASON_HOST_ABSENT || run->reason == REASON_HOST_PAUSED ||
+                              run->reason == REASON_HOST_LOST || run->reason == REASON_ROLLOUT;
+    for (uint32_t i = 0; i < m->stranger_count; i++)
+        if (m->strangers[i] != NULL && strcmp(m->strangers[i], run->name) == 0)
+            m->strangers[i] = NULL; /* it was removed during the round */
+    if (run->outcome != RUN_SKIPPED || !(is_replay || is_unplanned))
         return true;
     const enum status status = state_get_host(&m->r->view, run->host, &host, m->r->a->err);
     m->status = or_absent(status);
@@ -136,38 +206,37 @@ static bool add_missed(void *arg, const struct host_run *run)
 /* A success with a reason makes the job's health `missed`. */
 static enum status name_missed(struct rollout *r, struct ending *e)
 {
-    struct missing m = {.r = r};
-    const bool is_replay = !id_is_zero(&r->row.failed_of);
-    if (r->row.counts[RUN_SKIPPED] == 0 || e->end.status == RUN_CANCELLED || r->row.stop != REASON_NONE)
+    struct missing m = {.r = r, .reason = REASON_NO_HOST};
+    int64_t total = rollout_total(&r->row);
+    if (!r->row.is_all || e->end.status == RUN_CANCELLED || r->row.stop != REASON_NONE)
         return STATUS_OK;
-    enum status status = state_walk_host_runs(&r->view, &r->id, 0, add_missed, &m, r->a->err);
-    if (status || m.status || m.count == 0)
-        return status ? status : m.status;
-    (void)snprintf(e->error, sizeof e->error, "%" PRId64 " of %" PRId64 " host%s missed the run: %s", m.count,
-                   rollout_total(&r->row), rollout_total(&r->row) == 1 ? "" : "s", m.names.text);
-    e->end.error = e->error;
-    e->end.reason = m.reason;
-    if (is_replay)
+    enum status status = find_strangers(&m);
+    if (!status && (r->row.counts[RUN_SKIPPED] > 0 || m.stranger_count > 0))
+        status = state_walk_host_runs(&r->view, &r->id, 0, add_missed, &m, r->a->err);
+    if (m.count > 0 && !id_is_zero(&r->row.failed_of))
         e->end.status = RUN_FAILED;
-    return STATUS_OK;
+    for (uint32_t i = 0; i < m.stranger_count; i++) {
+        if (m.strangers[i] == NULL)
+            continue;
+        host_names_add(&m.names, m.strangers[i]);
+        m.count++;
+        total++;
+    }
+    if (m.count > 0) {
+        describe(e, m.count, total, "missed the run", &m.names);
+        e->end.reason = m.reason;
+    }
+    return status ? status : m.status;
 }
 
 static enum status end_of_round(struct rollout *r, const struct open_run *run, struct ending *e)
 {
-    const struct rollout_row *row = &r->row;
     if (run->started_ms != 0)
         e->end.duration_ms = r->a->wall_ms > run->started_ms ? r->a->wall_ms - run->started_ms : 0;
-    if (rollout_failed(row) == 0) {
-        end_without_failure(row, &e->end);
-        return name_missed(r, e);
-    }
-    enum status status = state_walk_host_runs(&r->view, &r->id, 0, name_failed, e, r->a->err);
-    (void)snprintf(e->error, sizeof e->error, "%" PRId64 " of %" PRId64 " host%s failed: %s", rollout_failed(row),
-                   rollout_total(row), rollout_total(row) == 1 ? "" : "s", e->failed.text);
-    e->end.status = RUN_FAILED;
-    e->end.reason = row->stop == REASON_ROLLOUT_STOPPED ? REASON_ROLLOUT_STOPPED : REASON_NONE;
-    e->end.error = e->error;
-    return status;
+    if (rollout_failed(&r->row) > 0)
+        return end_with_failure(r, e);
+    end_without_failure(&r->row, &e->end);
+    return name_missed(r, e);
 }
 
 static enum status take_output(struct rollout *r, uint32_t number, struct run_end *end)
@@ -208,9 +277,59 @@ static enum status end_of_one(struct rollout *r, struct open_run *run, struct en
 static enum status find_end(struct rollout *r, struct open_run *run, struct ending *e)
 {
     e->end = plain_end(r->a, RUN_SKIPPED, REASON_NONE);
-    e->failed = (struct host_names){.count = 0};
     enum status status = rollout_show(r, run, &e->texts);
     return status ? status : e->texts.one.host != 0 ? end_of_one(r, run, e) : end_of_round(r, run, e);
+}
+
+static struct job_result result_of(const struct open_run *run, const struct run_end *end)
+{
+    return (struct job_result){.end = step_end_of(run->serial, end->status, end->reason),
+                               .flags = run->extras.round_flags | (run_is_old(run) ? ROUND_IS_OLD : 0),
+                               .scheduled_ms = run->scheduled_ms,
+                               .completed_ms = end->completed_ms,
+                               .attempts = run->attempt,
+                               .execution = run->execution,
+                               .error = end->error != NULL ? end->error : "",
+                               .nodes = ""};
+}
+
+struct standing {
+    struct rollout *r;
+    bool has_failure; /* on a host on which no newer round has succeeded */
+    enum status status;
+};
+
+static bool find_standing(void *arg, const struct host_run *run)
+{
+    struct standing *s = arg;
+    struct host_run newer;
+    s->has_failure = host_status_is_failure(host_run_status(run));
+    for (int i = 0; i < ROLLOUT_ROUNDS_KEPT && s->has_failure && !s->status; i++) {
+        const struct id *round = &s->r->job.newest[i];
+        if (id_compare(round, &s->r->id) <= 0)
+            continue;
+        const enum status status = state_get_host_run(&s->r->view, round, run->host, &newer, s->r->a->err);
+        s->has_failure = status || newer.outcome != RUN_SUCCESS;
+        s->status = or_absent(status);
+    }
+    return !s->has_failure && !s->status;
+}
+
+/* A newer round that has ended first hides a failure only on the hosts on which it has succeeded. */
+static enum status finish_round(struct rollout *r, struct open_run *run, struct job_marks *marks, struct run_end *end)
+{
+    const uint64_t serial = run->serial;
+    const struct job_result result = result_of(run, end);
+    const uint32_t failures = marks->failures;
+    struct standing s = {.r = r};
+    const bool is_overtaken = r->row.is_all && end->status == RUN_FAILED && run->scheduled_ms < marks->last_run_ms &&
+                              !marks->deleted && (result.flags & (ROUND_IS_OLD | STEP_IS_OLD_VERSION)) == 0;
+    enum status status =
+        is_overtaken ? state_walk_host_runs(&r->view, &r->id, 0, find_standing, &s, r->a->err) : STATUS_OK;
+    if (!status)
+        status = s.status ? s.status : finish_run(r->a, run, true, marks, end);
+    const bool is_counted = marks->failures != failures;
+    return status || !s.has_failure || is_counted ? status : count_job_failure(r->a, serial, marks, &result);
 }
 
 static enum status end_run(struct rollout *r, struct open_run *run)
@@ -236,7 +355,7 @@ static enum status end_run(struct rollout *r, struct open_run *run)
         status = need_marks(a, run->serial, &marks);
     const uint64_t serial = run->serial;
     if (!status)
-        status = finish_run(a, run, true, &marks, &e.end);
+        status = finish_round(r, run, &marks, &e.end);
     return status ? status : save_marks(a, serial, &marks);
 }
 
@@ -250,14 +369,9 @@ static enum status heal(struct apply *a, const struct open_run *run, const struc
     enum status status = load_marks(a, serial, &marks);
     if (status || marks.deleted)
         return or_absent(status);
-    const struct job_result result = {.end = step_end_of(serial, RUN_SUCCESS, REASON_NONE),
-                                      .flags = run->extras.round_flags | (run_is_old(run) ? ROUND_IS_OLD : 0),
-                                      .scheduled_ms = run->scheduled_ms,
-                                      .completed_ms = end->completed_ms,
-                                      .attempts = run->attempt,
-                                      .execution = run->execution,
-                                      .error = "",
-                                      .nodes = ""};
+    struct job_result result = result_of(run, end);
+    if (run->scheduled_ms < marks.last_run_ms)
+        result.flags |= ROUND_IS_OLD; /* it heals its own failure, and no later one */
     status = count_job_result(a, serial, &marks, &result);
     return status ? status : save_marks(a, serial, &marks);
 }

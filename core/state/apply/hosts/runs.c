@@ -110,6 +110,18 @@ enum status rollout_follow_end(struct apply *a, const struct id *execution, enum
 
 /* --- a restore --- */
 
+/* The head counts it as lost, because it has ended. Users see it as unknown. */
+static bool show_restored(void *arg, const struct host_run *run)
+{
+    struct shown_texts *texts = arg;
+    uint8_t *lost = texts->counts + 4 * RUN_LOST, *unknown = texts->counts + 4 * HOST_STATUS_UNKNOWN;
+    if (run->reason == REASON_RESTORED) {
+        store_le32(lost, load_le32(lost) - 1);
+        store_le32(unknown, load_le32(unknown) + 1);
+    }
+    return true;
+}
+
 static enum status restore_host_run(struct apply *a, const struct found_row *lane)
 {
     const struct id execution = found_id(lane);
@@ -136,6 +148,8 @@ static enum status restore_host_run(struct apply *a, const struct found_row *lan
     status = need_open(a, &execution, &open);
     if (!status)
         status = rollout_show(&r, &open, &texts);
+    if (!status && r.row.is_all)
+        status = state_walk_host_runs(&r.view, &execution, 0, show_restored, &texts, a->err);
     return status ? status : save_open(a, &open);
 }
 

@@ -177,8 +177,8 @@ static void set_failed(struct health_row *health, const struct job_result *resul
     (void)snprintf(health->failed.nodes, sizeof health->failed.nodes, "%s", result->nodes);
 }
 
-static enum status count_failure(struct apply *a, uint64_t serial, struct job_marks *marks,
-                                 const struct job_result *result)
+enum status count_job_failure(struct apply *a, uint64_t serial, struct job_marks *marks,
+                              const struct job_result *result)
 {
     struct health_row health;
     enum status status = load_health(a, serial, &health);
@@ -227,11 +227,14 @@ static void set_blocked(struct health_row *health, const struct job_result *resu
     (void)snprintf(health->blocked.error, sizeof health->blocked.error, "%s", result->error);
 }
 
-/* Hosts that match did not get the run. Whoever has triggered it may have left long before that is known. */
+/* Hosts did not get the run. Whoever has triggered it may have left long before that is known. A job that names no
+ * host, and finds none, is held instead. */
 static bool has_missed_hosts(const struct job_result *result)
 {
     const int64_t reason = result->end.reason;
-    return reason == REASON_HOST_ABSENT || reason == REASON_HOST_PAUSED || reason == REASON_HOST_DRAINING;
+    return reason == REASON_HOST_ABSENT || reason == REASON_HOST_PAUSED || reason == REASON_HOST_DRAINING ||
+           reason == REASON_HOST_LOST || reason == REASON_ROLLOUT ||
+           (reason == REASON_NO_HOST && result->error[0] != '\0');
 }
 
 /* Skips by plan, such as an overlap or a pause, say nothing about the job. */
@@ -266,7 +269,8 @@ static enum status count_health(struct apply *a, uint64_t serial, struct job_mar
     }
     if (!counts || result->end.status == RUN_CANCELLED)
         return STATUS_OK;
-    return result->end.status == RUN_SKIPPED ? count_skip(a, serial, result) : count_failure(a, serial, marks, result);
+    return result->end.status == RUN_SKIPPED ? count_skip(a, serial, result)
+                                             : count_job_failure(a, serial, marks, result);
 }
 
 enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks *marks, const struct job_result *result)

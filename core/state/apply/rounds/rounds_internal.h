@@ -127,6 +127,9 @@ struct job_result {
 /* Last status, failures in a row, health, events, disable_on_failure. */
 must_use enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks *marks,
                                       const struct job_result *result);
+/* Counts a failure whatever its time, and leaves the last status alone. */
+must_use enum status count_job_failure(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                       const struct job_result *result);
 /* `is_followed`: a later due time gets a run. */
 must_use enum status health_miss(struct apply *a, uint64_t serial, const struct decided_range *range, bool is_followed);
 /* The job is not needed in the round of this time, so an earlier round blocks it no longer. */

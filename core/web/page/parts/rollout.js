@@ -31,7 +31,7 @@ export function RolloutActions({run}) {
     h(Action, {primary: true, onClick: () => setAsking(true)}, "Repeat on failed hosts"),
     isAsking &&
       h(Confirm, {title: `Repeat it on ${count(left, "host")}?`, action: "Repeat it there", otherwise: "Not now", onConfirm: repeat, onClose: () => setAsking(false)},
-        h("p", null, "It runs as it was, on each host where it failed or where its result is unknown. Hosts that were skipped get no run."),
+        h("p", null, "It runs as it was, on each host where it failed or where its result is unknown. Hosts that missed it, were drained or were left out by a stop get it, too."),
       ),
   );
 }
@@ -63,7 +63,7 @@ function OneHost({run, host, visit, now}) {
   return h("section", {ref, className: "chosen"},
     h("div", {className: "title"},
       h("h2", null, h(Mark, {of: kind(one)}), h("a", {href: `#/hosts/${encodeURIComponent(host)}`}, host), ` ${hostResult(one, now)}`),
-      (one.status === "unknown" || (one.status === "pending" && one.reason?.startsWith("host_"))) && h(GiveUp, {id: run.id, host}),
+      ((one.status === "unknown" && one.reason !== "restored") || (one.status === "pending" && one.reason?.startsWith("host_"))) && h(GiveUp, {id: run.id, host}),
     ),
     h(Output, {run: {id: run.id, job_name: `${run.job_name}-${host}`, status: one.status, attempts}, host}),
   );
