@@ -232,11 +232,27 @@ static enum status judge_blocked(struct judging *j)
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* The error of a run on all hosts that did not fail names those that missed it. Empty: none, or it has expired. */
+static struct bytes missed_hosts(struct judging *j)
+{
+    struct execution_row run;
+    struct error ignored;
+    if (state_get_execution(j->view, &j->row.missed.execution, &run, &ignored) != STATUS_OK)
+        return (struct bytes){NULL, 0};
+    return document_member(run.json, "hosts").size > 0 ? document_member_text(run.json, "error")
+                                                       : (struct bytes){NULL, 0};
+}
+
 static void judge_missed(struct judging *j)
 {
     const int64_t count = j->row.missed.count;
     set(j->health, HEALTH_MISSED, j->row.missed.since_ms, &j->row.missed.execution);
     j->health->count = count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
+    const struct bytes hosts = missed_hosts(j);
+    if (hosts.size > 0) {
+        say(j->health, "%.*s", (int)hosts.size, (const char *)hosts.data);
+        return;
+    }
     say(j->health, "%" PRId64 " due %s no run", count, count == 1 ? "time had" : "times had");
     say_reason(j->health, (enum reason)j->row.missed.reason);
 }

@@ -133,6 +133,7 @@ class RolloutTest(TestCase):
         results = self.fleet.results(run)
         self.assertEqual((results["web-1"], results["web-2"]), (("skipped", "host_draining"), ("skipped", "host_paused")))
         self.assertEqual(sorted(self.fleet.started("drain")), WEB[2:])
+        self.assertEqual(self.read("jobs/drain")["health"]["reason"], "1 of 4 hosts missed the run: web-2")
         self.node.patch("/api/v1/hosts/web-1", {"draining": False})
         replay = self.node.ended(self.post(f"runs/{run}/replay", {"hosts": "failed"}, 202)["id"])
         self.assertEqual((replay["status"], replay["error"]), ("failed", "1 of 2 hosts missed the run: web-2"))
