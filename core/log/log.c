@@ -35,11 +35,15 @@ static enum status allocate(const struct log_config *config, struct log **ret, s
 enum status log_open(const struct log_config *config, struct log **ret, struct error *err)
 {
     struct log *log = NULL;
+    const bool has_files = directory_bytes(config->directory) > 0;
     enum status status = config->is_settled ? STATUS_OK : directory_settle(config->directory, err);
     if (status == STATUS_OK)
         status = allocate(config, &log, err);
     if (status == STATUS_OK)
         status = log_store_new(log->directory, &log->entries, err);
+    /* A first start that was killed before it synced the node's identity looks like a clean stop to the caller. */
+    if (status == STATUS_OK && config->is_settled && has_files && log_last(log)->index == 0)
+        status = directory_settle(config->directory, err);
     if (status != STATUS_OK) {
         log_close(log);
         return error_wrap(err, "open the log in %s", config->directory);

@@ -67,3 +67,5 @@ endforeach()
 add_test(NAME power.first_start COMMAND chronos-power sqlite 827711818986)
 # A power cut just after a file of the log is used again, following an upgrade.
 add_test(NAME power.reused_file COMMAND chronos-power lmdb 268906626270)
+# The first start is killed before it syncs the log, and the power fails during the second.
+add_test(NAME power.killed_first_start COMMAND chronos-power sqlite 987779337891)
