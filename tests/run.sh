@@ -140,6 +140,7 @@ if [ "$mode" = long ]; then
     export CHRONOS_LAWS_SEED="${CHRONOS_LAWS_SEED:-random}" CHRONOS_LAWS_SECONDS="${CHRONOS_LAWS_SECONDS:-600}" SIM_SECONDS="${SIM_SECONDS:-600}"
     export CHRONOS_TEST_SEEDS="${CHRONOS_TEST_SEEDS:-200}"
     suite build -R '^integration\.(laws|store_repair)|^sim\.explore'
+    check "simulator with hosts" build/bin/chronos-sim --start 2000000000000 --seconds "$SIM_SECONDS"
     check "masks of 64 MiB" env CHRONOS_TEST_OUTPUT_MIB=64 build/tests/test_run_masker
     check "cost of pauses" env CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 CHRONOS_BUILD="$PWD/build" \
         python3 -B tests/integration/test_pauses_of_teams.py Cost
