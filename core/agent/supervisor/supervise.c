@@ -13,6 +13,7 @@
 #include "agent/supervisor/session.h"
 #include "agent/supervisor/setup.h"
 #include "agent/supervisor/spool.h"
+#include "agent/system.h"
 #include "base/limits.h"
 #include "base/logging.h"
 #include "execute/dispatcher.h"
@@ -47,11 +48,6 @@ static uint64_t boot_ns(void *arg)
     (void)arg;
     (void)clock_gettime(CLOCK_BOOTTIME, &now); /* cannot fail */
     return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
-}
-
-static int64_t now_ms(void)
-{
-    return (int64_t)(boot_ns(NULL) / NS_PER_MS);
 }
 
 static int64_t earlier(int64_t a, int64_t b)
@@ -133,7 +129,7 @@ static void give_up_cancelled(struct supervisor *s, const char *error)
 static void cancel(struct supervisor *s, enum reason reason, int64_t grace_ms)
 {
     struct attempt *attempt = s->attempt;
-    const int64_t kill_ms = now_ms() + grace_ms;
+    const int64_t kill_ms = boottime_ms() + grace_ms;
     if (has_ended(s) || (attempt->cancel != REASON_NONE && kill_ms >= s->kill_ms))
         return;
     attempt->cancel = attempt->cancel != REASON_NONE ? attempt->cancel : reason;
@@ -174,7 +170,7 @@ static int64_t check_lease(struct supervisor *s)
 {
     if (s->given.lease_until_ms == 0 || s->given.assignment->outlives_lease)
         return INT64_MAX;
-    const int64_t kill_ms = s->given.lease_until_ms - KILL_MARGIN_MS, left_ms = kill_ms - now_ms();
+    const int64_t kill_ms = s->given.lease_until_ms - KILL_MARGIN_MS, left_ms = kill_ms - boottime_ms();
     if (left_ms > s->given.assignment->lease_grace_ms)
         return kill_ms - s->given.assignment->lease_grace_ms;
     cancel(s, REASON_NODE_LOSS, left_ms > 0 ? left_ms : 0);
@@ -190,11 +186,11 @@ static int64_t check_timeout(struct supervisor *s, const struct attempt_times *t
         (times->called ? (int64_t)(times->started_ns / NS_PER_MS) : s->began_ms) + 1 + attempt->timeout_ms;
     if (attempt->cancel == REASON_NONE && (attempt->timeout_ms == 0 || times->waits))
         return INT64_MAX;
-    if (attempt->cancel == REASON_NONE && now_ms() < at_ms)
+    if (attempt->cancel == REASON_NONE && boottime_ms() < at_ms)
         return at_ms;
     if (attempt->cancel == REASON_NONE)
         cancel(s, REASON_TIMEOUT, s->given.assignment->grace_ms);
-    if (!has_ended(s) && now_ms() >= s->kill_ms + WRITE_OFF_MS)
+    if (!has_ended(s) && boottime_ms() >= s->kill_ms + WRITE_OFF_MS)
         give_up_cancelled(s, VERDICT_NOT_ENDED);
     return s->kill_ms + WRITE_OFF_MS;
 }
@@ -247,7 +243,7 @@ static void wait_until(const struct supervisor *s, int64_t at_ms)
 
 static void watch(struct supervisor *s)
 {
-    int64_t output_ms = now_ms() + SUPERVISOR_OUTPUT_EVERY_MS;
+    int64_t output_ms = boottime_ms() + SUPERVISOR_OUTPUT_EVERY_MS;
     while (!has_ended(s)) {
         while (attempts_take_posted(&s->attempts) != NULL)
             continue;
@@ -256,9 +252,9 @@ static void watch(struct supervisor *s)
         take_orders(s);
         const int64_t lease_ms = check_lease(s);
         const int64_t next_ms = earlier(lease_ms, check_timeout(s, &times));
-        if (now_ms() >= output_ms) {
+        if (boottime_ms() >= output_ms) {
             write_live_output(s);
-            output_ms = now_ms() + SUPERVISOR_OUTPUT_EVERY_MS;
+            output_ms = boottime_ms() + SUPERVISOR_OUTPUT_EVERY_MS;
         }
         if (!has_ended(s))
             wait_until(s, earlier(next_ms, output_ms));
@@ -361,7 +357,7 @@ void supervise(const struct supervision *supervision)
     struct error err;
     clock = (struct clock){.wall_ms = clock_system.wall_ms, .monotonic_ns = boot_ns, .arg = clock_system.arg};
     s.given = *supervision;
-    s.began_ms = now_ms();
+    s.began_ms = boottime_ms();
     spool_init(&s.spool, s.given.files.output);
     if (add_attempt(&s, &clock, &err) != STATUS_OK)
         return;
