@@ -117,12 +117,6 @@ static int check_host(struct invocation *invocation, const cJSON *answer)
 
 /* --- runs that wait now --- */
 
-static bool has_text(const cJSON *object, const char *name, const char *text)
-{
-    const char *own = member_string(object, name);
-    return own != NULL && strcmp(own, text) == 0;
-}
-
 /* The answer about the time of a run names the team and its setting, too. */
 static int add_detail(struct invocation *invocation, const char *reference, const cJSON *run, cJSON *group)
 {
@@ -133,7 +127,7 @@ static int add_detail(struct invocation *invocation, const char *reference, cons
     if (code != EXIT_CODE_OK)
         return code;
     cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(answer, "answers"))
-        if (has_text(one, "result", "waiting") && has_text(one, "reason", reason) && member_string(one, "detail"))
+        if (member_is(one, "result", "waiting") && member_is(one, "reason", reason) && member_string(one, "detail"))
             detail = member_string(one, "detail");
     (void)cJSON_AddStringToObject(group, "detail", detail); /* without memory the reason must do */
     cJSON_Delete(answer);
@@ -149,7 +143,7 @@ static int add_group(struct invocation *invocation, const char *reference, const
     (void)cJSON_AddStringToObject(group, "reason", reason);
     cJSON *ids = cJSON_AddArrayToObject(group, "executions");
     for (const cJSON *run = first; run != NULL && ids != NULL; run = run->next)
-        if (has_text(run, "reason", reason))
+        if (member_is(run, "reason", reason))
             (void)cJSON_AddItemToArray(ids, cJSON_CreateString(member_string(run, "id")));
     return add_detail(invocation, reference, first, group);
 }
@@ -158,7 +152,7 @@ static bool has_group(const cJSON *groups, const char *reason)
 {
     const cJSON *group;
     cJSON_ArrayForEach(group, groups)
-        if (has_text(group, "reason", reason))
+        if (member_is(group, "reason", reason))
             return true;
     return false;
 }
@@ -200,7 +194,7 @@ static void mark_left_out(struct invocation *invocation, const char *job, const 
     if (job == NULL || ask(invocation, job, at, &answer) != EXIT_CODE_OK)
         return;
     const cJSON *one = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "answers"), 0);
-    if (has_text(one, "reason", "calendar") || has_text(one, "reason", "paused"))
+    if (member_is(one, "reason", "calendar") || member_is(one, "reason", "paused"))
         buffer_appendf(text, ", left out (%s)", member_string(one, "reason"));
     cJSON_Delete(answer);
 }
@@ -227,7 +221,7 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
     struct buffer text;
     char words[64];
     buffer_init(&text, TEXT_MAX);
-    if (has_text(answer, "result", "not_a_slot"))
+    if (member_is(answer, "result", "not_a_slot"))
         result = "not due";
     (void)snprintf(words, sizeof words, "%s", result != NULL ? result : "?");
     for (char *at = words; (at = strchr(at, '_')) != NULL;)

@@ -145,6 +145,12 @@ int64_t member_int(const cJSON *object, const char *name, int64_t otherwise)
     return cJSON_IsNumber(member) && fabs(member->valuedouble) < 9e15 ? (int64_t)member->valuedouble : otherwise;
 }
 
+bool member_is(const cJSON *object, const char *name, const char *text)
+{
+    const char *value = member_string(object, name);
+    return value != NULL && strcmp(value, text) == 0;
+}
+
 bool member_true(const cJSON *object, const char *name)
 {
     return cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(object, name));

@@ -125,11 +125,6 @@ static int append_grid(struct invocation *invocation, const cJSON *grid)
     return EXIT_CODE_OK;
 }
 
-static bool member_is(const cJSON *run, const char *key, const char *text)
-{
-    return member_string(run, key) != NULL && strcmp(member_string(run, key), text) == 0;
-}
-
 static void append_advice(struct invocation *invocation, const cJSON *run)
 {
     const cJSON *counts = rollout_counts(run);
