@@ -89,7 +89,7 @@ static enum status forget_runs(const struct paths *paths, struct error *err)
     return status == STATUS_OK ? paths_make(paths, err) : status;
 }
 
-/* The key is on disk before a node hears of it, so a repeated join costs no second use of the token. */
+/* The key is on disk before the agent sends it, so a repeated join costs no second use of the token. */
 static enum status find_key(struct join *join, struct error *err)
 {
     struct machine machine;

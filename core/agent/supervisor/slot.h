@@ -20,7 +20,7 @@ void slot_close(const struct slot_files *files);
 must_use bool slot_write_report(const struct slot_files *files, const struct run_report *report, bool needs_store);
 
 enum slot_order { SLOT_EXTEND = 1, SLOT_CANCEL = 2 };
-/* The next message of the keeper. False: there is none at present. */
+/* The next message of the keeper. False: no message is waiting. */
 bool slot_read_order(const struct slot_files *files, uint64_t *ret_kind, uint64_t *ret_value);
 
 #endif

@@ -1,5 +1,5 @@
-/* The hosts of a run, as a list, a grid and groups of outputs; the runs of a host; control of a rollout. Whoever sees a
- * run sees its hosts. */
+/* The hosts of a run, as a list, a grid and groups of outputs; the runs of a host; control of a rollout. A caller that
+ * may read a run may read its hosts. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -80,7 +80,7 @@ static void follow_timer(const struct rollout *r, struct host_run *run, const st
     }
 }
 
-/* A lost host has no lease any more. A removed one may have, so its run waits that long. */
+/* The lease of a lost host has ended. A removed host may still have one, so its run waits for one lease. */
 static enum status follow_movable(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
     if (host == NULL && run->phase != HOST_UNKNOWN)

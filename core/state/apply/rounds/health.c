@@ -227,8 +227,8 @@ static void set_blocked(struct health_row *health, const struct job_result *resu
     (void)snprintf(health->blocked.error, sizeof health->blocked.error, "%s", result->error);
 }
 
-/* Hosts did not get the run. Whoever has triggered it may have left long before that is known. A job that names no
- * host, and finds none, is held instead. */
+/* Hosts did not get the run. A triggered run counts too, because its result can come long after the trigger. A job
+ * that names no host, and finds none, is held instead. */
 static bool has_missed_hosts(const struct job_result *result)
 {
     const int64_t reason = result->end.reason;
