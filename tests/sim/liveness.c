@@ -148,13 +148,18 @@ static bool at_rest(struct sim *sim, const struct node *leader, uint32_t chosen)
            leader->machine.applied.index == leader->status.last.index;
 }
 
-/* A higher match counts more than a newer snapshot in transfer, and that counts more than any offset in one. */
-static uint64_t peer_progress(const struct node *leader, const struct raft_peer_status *peer)
+/* A higher match counts more than a newer snapshot in transfer, and that counts more than any offset in one. The leader
+ * may not know yet that a disk was rolled back, so a match counts only as far as the peer's log reaches. */
+static uint64_t peer_progress(struct sim *sim, const struct node *leader, const struct raft_peer_status *peer)
 {
+    const struct node *node = node_of(sim, peer->id);
+    uint64_t match = peer->match;
+    if (node != NULL && node->up && node->status.last.index < match)
+        match = node->status.last.index;
     const struct raft_snapshot_meta *snapshot = raft_snapshot(leader->raft);
     uint64_t sending = peer->state == RAFT_SEND_SNAPSHOT && snapshot != NULL ? snapshot->last.index : 0;
     uint64_t offset = sending > 0 ? peer->snapshot_offset : 0;
-    return peer->match << 40 | (sending & 0x7fff) << 25 | (offset & 0x1ffffff);
+    return match << 40 | (sending & 0x7fff) << 25 | (offset & 0x1ffffff);
 }
 
 /* The progress of the leader's peers: it may be slow, but must not stop. */
@@ -163,7 +168,7 @@ static uint64_t progress(struct sim *sim)
     const struct node *leader = leader_node(sim);
     uint64_t sum = sim->oracle.commit;
     for (uint32_t i = 0; leader != NULL && i < leader->status.peer_count; i++)
-        sum += peer_progress(leader, &leader->status.peers[i]);
+        sum += peer_progress(sim, leader, &leader->status.peers[i]);
     for (uint32_t i = 0; i < sim->node_count; i++)
         sum += sim->nodes[i].broken ? 0 : sim->nodes[i].machine.applied.index;
     return sum;
