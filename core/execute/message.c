@@ -79,6 +79,25 @@ static void append_time(struct buffer *out, const char *time)
         buffer_appendf(out, "%.10s %.8s UTC", time, time + 11);
 }
 
+/* Nodes or hosts. */
+static void append_places(struct buffer *out, const cJSON *event)
+{
+    const char *separator = " on ";
+    const cJSON *node;
+    cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(event, "nodes")) {
+        buffer_append_string(out, separator);
+        append_line(out, cJSON_IsString(node) ? node->valuestring : "", HOST_NAME_BYTES_MAX);
+        separator = ", ";
+    }
+}
+
+static const char *loss_words(const char *reason)
+{
+    if (strncmp(reason, "host_", strlen("host_")) == 0)
+        return " was lost with its host";
+    return strncmp(reason, "node_", strlen("node_")) == 0 ? " was lost with its node" : " was lost";
+}
+
 static void append_failure(struct buffer *out, const cJSON *event)
 {
     const char *status = text_of(event, "status");
@@ -90,15 +109,9 @@ static void append_failure(struct buffer *out, const cJSON *event)
     const bool is_restored = strcmp(text_of(event, "reason"), reason_name(REASON_RESTORED)) == 0;
     buffer_append_string(out, strcmp(status, "timeout") == 0 ? " timed out"
                               : is_restored                  ? " was lost in a restore"
-                              : strcmp(status, "lost") == 0  ? " was lost with its node"
+                              : strcmp(status, "lost") == 0  ? loss_words(text_of(event, "reason"))
                                                              : " failed");
-    const char *separator = " on ";
-    const cJSON *node;
-    cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(event, "nodes")) {
-        buffer_append_string(out, separator);
-        append_line(out, cJSON_IsString(node) ? node->valuestring : "", NODE_NAME_MAX);
-        separator = ", ";
-    }
+    append_places(out, event);
     if (count > 1)
         buffer_appendf(out, " (%d runs in a row)", count);
 }
@@ -121,6 +134,8 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         buffer_appendf(out, " missed %d runs", count);
     } else if (strcmp(kind, "missed") == 0) {
         buffer_append_string(out, " missed a run");
+        if (strncmp(text_of(event, "reason"), "host_", strlen("host_")) == 0)
+            append_places(out, event);
     } else if (strcmp(kind, "running_too_long") == 0) {
         buffer_append_string(out, " is still running");
     } else if (strcmp(kind, "silent") == 0) {
@@ -234,8 +249,12 @@ static void write_single(struct run_message *message, const cJSON *event)
     if (text_of(event, "output")[0] != '\0')
         buffer_append_string(out, "\nLast lines of output:\n");
     append_output(out, event, "  ");
+    const bool has_not_run =
+        strcmp(text_of(event, "event"), "missed") == 0 || strcmp(text_of(event, "status"), "skipped") == 0;
     if (text_of(event, "execution")[0] != '\0')
-        buffer_appendf(out, "\nTo see its output: chronosctl run output %s\n", text_of(event, "execution"));
+        buffer_appendf(out, "\nTo see %s %s\n",
+                       has_not_run ? "the run: chronosctl run get" : "its output: chronosctl run output",
+                       text_of(event, "execution"));
 }
 
 /* --- several events --- */

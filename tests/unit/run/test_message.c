@@ -73,7 +73,11 @@ static void test_sentences(void **state)
         const char *event, *subject;
     } cases[] = {
         {"\"event\":\"failed\",\"status\":\"timeout\",\"count\":4", "a timed out (4 runs in a row)"},
-        {"\"event\":\"failed\",\"status\":\"lost\"", "a was lost with its node"},
+        {"\"event\":\"failed\",\"status\":\"lost\",\"reason\":\"node_loss\"", "a was lost with its node"},
+        {"\"event\":\"failed\",\"status\":\"lost\",\"reason\":\"host_lost\"", "a was lost with its host"},
+        {"\"event\":\"failed\",\"status\":\"lost\"", "a was lost"},
+        {"\"event\":\"missed\",\"execution\":\"exec_1\",\"reason\":\"host_absent\",\"nodes\":[\"db-1\"]",
+         "a missed a run on db-1"},
         {"\"event\":\"failed\",\"status\":\"lost\",\"reason\":\"restored\"", "a was lost in a restore"},
         {"\"event\":\"recovered\",\"status\":\"success\",\"execution\":\"exec_1\"", "a succeeded again"},
         {"\"event\":\"recovered\"", "a is ok again"},
@@ -90,6 +94,8 @@ static void test_sentences(void **state)
         (void)snprintf(context, sizeof context, "{\"total\":1,\"events\":[{%s,\"job\":\"a\"," AT "}]}", cases[i].event);
         struct run_message message = make(context);
         assert_string_equal(get(&message, "subject"), cases[i].subject);
+        if (strstr(context, "host_absent") != NULL)
+            assert_non_null(strstr(get(&message, "text"), "To see the run: chronosctl run get exec_1\n"));
         if (strstr(context, "no_node") != NULL)
             assert_string_equal(
                 get(&message, "summary"),
