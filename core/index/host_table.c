@@ -7,13 +7,14 @@
 #include "index/indexes.h"
 #include "state/hosts/match.h"
 
-const char *const host_state_names[HOST_STATE_COUNT + 1] = {"up", "lost", "draining", "paused", NULL};
+const char *const host_state_names[HOST_STATE_COUNT + 1] = {"up", "lost", "draining", "paused", "away", NULL};
 
 enum host_state host_state_of(const struct host_row *host)
 {
     return !host->is_up            ? HOST_STATE_LOST
            : host->is_draining     ? HOST_STATE_DRAINING
            : host->facts.is_paused ? HOST_STATE_PAUSED
+           : host->is_away         ? HOST_STATE_AWAY
                                    : HOST_STATE_UP;
 }
 

@@ -8,7 +8,14 @@
 #include "state/hosts/read.h"
 
 /* The status that users see. These three work on any thread. */
-enum host_state { HOST_STATE_UP, HOST_STATE_LOST, HOST_STATE_DRAINING, HOST_STATE_PAUSED, HOST_STATE_COUNT };
+enum host_state {
+    HOST_STATE_UP,
+    HOST_STATE_LOST,
+    HOST_STATE_DRAINING,
+    HOST_STATE_PAUSED,
+    HOST_STATE_AWAY,
+    HOST_STATE_COUNT
+};
 extern const char *const host_state_names[HOST_STATE_COUNT + 1]; /* NULL-terminated */
 enum host_state host_state_of(const struct host_row *host);
 bool scope_sees_host(const struct scope *scope, struct bytes host_scopes);

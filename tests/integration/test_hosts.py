@@ -52,7 +52,7 @@ class HostsTest(TestCase):
             self.assertEqual(self.names(query), names)
         page = self.ask("GET", "hosts?limit=2")
         self.assertEqual(self.names(f"cursor={page['next_cursor']}"), ["web-1"])
-        self.assertEqual(page["counts"], {"all": 3, "up": 3, "lost": 0, "draining": 0, "paused": 0})
+        self.assertEqual(page["counts"], {"all": 3, "up": 3, "lost": 0, "draining": 0, "paused": 0, "away": 0})
         self.assertEqual([self.ask("GET", "cluster/status")["hosts"], self.ask("GET", "attention")["counts"]["hosts"]], 2 * [page["counts"]])
         host = self.ask("GET", "hosts/web-1")
         self.assertEqual((host["tags"], host["for"], host["users"], host["node_id"]), ({"role": "web"}, WEB, [USER], "node-1"))
@@ -100,6 +100,22 @@ class HostsTest(TestCase):
                              {entry["action"] for entry in entries})
         self.assertNotIn(made["token"], json.dumps(entries) + self.node.log())
 
+    def test_dry_runs_and_versions(self):
+        path = "/api/v1/hosts/vault"
+        etag = self.node.get(path).headers["etag"]
+        host = self.ask("PATCH", "hosts/vault?dry_run=true", {"tags": {"a": "1"}, "draining": True})
+        self.assertEqual((host["tags"], host["status"], self.node.get(path).headers["etag"]), ({"a": "1"}, "draining", etag))
+        answer = self.node.request("PATCH", path, {"draining": False}, {"If-Match": etag})
+        self.assertEqual((answer.status, answer.headers["etag"]), (200, self.node.get(path).headers["etag"]))
+        for method, body in (("PATCH", {"draining": True}), ("DELETE", None)):
+            self.problem(self.node.request(method, path, body, {"If-Match": etag}), 412, "VERSION_MISMATCH")
+        for method, refused in (("DELETE", "hosts/vault"), ("POST", "hosts/vault/replace"), ("POST", "host-key/rotate")):
+            self.ask(method, f"{refused}?dry_run=true", status=400)
+        self.assertNotIn("token", self.ask("POST", "host-tokens?dry_run=true", {"name": "dry"}))
+        self.ask("GET", "host-tokens/dry", status=404)
+        self.assertEqual(self.ask("DELETE", "host-tokens/web?dry_run=true&remove_hosts=true"), {"removed_hosts": 1, "hosts": 0})
+        self.assertEqual(self.ask("GET", "host-tokens/web")["hosts"], 1)
+
     def test_fields(self):
         for field, fields in (("/placement/hosts", {"placement": {"hosts": []}}), ("/placement/hosts", {"placement": {"hosts": ["a b"]}}),
                               ("/placement/for", {"placement": {"for": WEB}}), ("/rollout", {"placement": "all", "rollout": {"first": 1}}),
@@ -144,12 +160,13 @@ class HostsTest(TestCase):
                                            ("editor", "DELETE", "hosts/vault", None), ("editor", "POST", "hosts/vault/replace", None),
                                            ("editor", "POST", "host-tokens", {"name": "t"}), ("editor", "GET", "host-tokens", None)):
             self.ask(method, path, body, 403, caller)
+        self.assertIn("a host can serve other scopes", self.ask("PATCH", "hosts/web-1", {"draining": True}, 403, "web")["detail"])
 
         connection = http.client.HTTPConnection("127.0.0.1", self.node.port, timeout=DEADLINE_S)
         self.addCleanup(connection.close)
         connection.request("GET", "/api/v1/events?topic=host", headers={"Authorization": f"Bearer {self.tokens['web']}"})
         events = (json.loads(line[6:]) for line in connection.getresponse() if line.startswith(b"data: "))
-        self.assertEqual(next(events), {"topic": "host", "all": 1, "up": 1, "lost": 0, "draining": 0, "paused": 0})
+        self.assertEqual(next(events), {"topic": "host", "all": 1, "up": 1, "lost": 0, "draining": 0, "paused": 0, "away": 0})
         self.ask("PATCH", "hosts/web-1", {"draining": True}, caller="operator")
         self.addCleanup(self.ask, "PATCH", "hosts/web-1", {"draining": False})
         self.assertEqual(next(events)["draining"], 1)

@@ -209,6 +209,7 @@ class LossTest(TestCase):
             run = node.trigger("lost")["id"]
             (host,) = fleet.await_starts("lost", 1)
             fleet.agents[host].kill9()
+            fleet.await_status(host, "away")
             wait_for(lambda: fleet.results(run)[host][0] == "unknown", "the loss of the host", 90)
             self.assertEqual((node.get("/api/v1/attention").json["lost_hosts"][0]["hosts"], fleet.started("lost")), ([host], [host]))
             fleet.release("lost")

@@ -100,7 +100,7 @@ class OneNode(TestCase):
                          placement={"hosts": ["stop-*"], "all": True}, rollout={"wait_for_absent": "0s"})
         hasty = self.node.ended(self.node.trigger("stop-hasty")["id"])
         self.assertEqual((hasty["hosts"]["skipped"], hasty["reason"]), (1, "host_absent"))
-        self.assertEqual(host(self.node, "stop-1")["status"], "up")
+        self.assertEqual(host(self.node, "stop-1")["status"], "away")
         self.assertEqual(self.node.get(f"/api/v1/executions/{sent}").json["status"], "running")
         with Swarm(word, prefix="stop-", joined=True, boot="other", once=True) as rebooted:
             rebooted.event("refusal", code="duplicate")  # the lease still counts

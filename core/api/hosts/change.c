@@ -5,6 +5,7 @@
 
 #include "api/request/answer.h"
 #include "api/request/consistent_read.h"
+#include "api/request/etag.h"
 #include "api/request/query.h"
 #include "job/document.h"
 
@@ -40,7 +41,8 @@ static void on_applied(struct operation *operation, const struct outcome *outcom
     struct error err;
     buffer_init(&body, API_ANSWER_MAX);
     enum status status = operation_check(outcome, type->refusal, &err);
-    if (status == STATUS_STALE || status == STATUS_EXISTS || status == STATUS_VERSION_MISMATCH)
+    if (status == STATUS_STALE || status == STATUS_EXISTS ||
+        (status == STATUS_VERSION_MISMATCH && !change->has_if_match))
         err.code = STATUS_CONFLICT;
     if (status == STATUS_OK && type->answer != NULL &&
         (status = state_view_begin(cluster_state(change->api->config.cluster), &view, &err)) == STATUS_OK)
@@ -51,9 +53,12 @@ static void on_applied(struct operation *operation, const struct outcome *outcom
         operation_refuse(operation, &err);
         return;
     }
+    char etag[ETAG_HEADER_SIZE] = "";
+    if (change->has_etag)
+        etag_header(outcome->result.version, etag);
     if (type->answer != NULL)
         answer_json(change->api, operation->token, type->http_status, &body,
-                    change->secret[0] != '\0' ? "Cache-Control: no-store\r\n" : NULL);
+                    change->secret[0] != '\0' ? "Cache-Control: no-store\r\n" : etag);
     else
         answer_empty(change->api, operation->token, type->http_status, NULL);
     operation_end(operation);
@@ -83,10 +88,16 @@ static void build_and_propose(struct operation *operation)
     struct field_errors errors = {.count = 0};
     struct state_view view = {.state = NULL};
     struct error err;
+    struct buffer preview;
     cJSON *body = NULL;
+    bool is_dry = false;
+    buffer_init(&preview, API_ANSWER_MAX);
     change->body = (struct fields){.prefix = "", .errors = &errors};
     change->command = api_scratch(change->api, ENTRY_SIZE_MAX);
     enum status status = read_request(change, &body, &err);
+    if (status == STATUS_OK)
+        (void)query_bool(change->request, "dry_run", &is_dry, &status, &err);
+    change->preview = is_dry ? &preview : NULL;
     if (status == STATUS_OK)
         status = state_view_begin(cluster_state(change->api->config.cluster), &view, &err);
     if (status == STATUS_OK)
@@ -96,11 +107,16 @@ static void build_and_propose(struct operation *operation)
     if (status == STATUS_OK && change->command->failed != STATUS_OK)
         status = error_set(&err, STATUS_NO_MEMORY, "out of memory");
     operation->origin.audit = change->audit;
-    if (errors.count > 0)
+    if (errors.count > 0) {
         operation_refuse_fields(operation, STATUS_INVALID, &errors);
-    else if (status != STATUS_OK ||
-             operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(change->command), &err) != STATUS_OK)
+    } else if (status == STATUS_OK && is_dry) {
+        answer_json_copied(change->api, operation->token, 200, &preview, NULL);
+        operation_end(operation);
+    } else if (status != STATUS_OK ||
+               operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(change->command), &err) != STATUS_OK) {
         operation_refuse(operation, &err);
+    }
+    buffer_deinit(&preview);
 }
 
 void host_change_handle(void *arg, const struct http_request *request, const struct route_match *match)

@@ -14,6 +14,7 @@ struct host_change {
     struct fields body; /* its errors refuse the request */
     struct buffer *command;
     struct audit_entry audit;
+    struct buffer *preview; /* with ?dry_run=true, `build` writes the answer here; otherwise NULL */
     /* From `build` to `answer`: */
     struct api *api;
     const struct host_change_type *type;
@@ -21,6 +22,8 @@ struct host_change {
     struct id execution;
     char secret[LINK_TOKEN_TEXT_SIZE];
     uint32_t kept, removed;
+    bool has_if_match;
+    bool has_etag; /* the answer has the version that apply gave the host */
 };
 
 struct host_change_type {

@@ -44,7 +44,7 @@ static void write_members(const struct host_row *host, struct json_writer *w)
     json_member_string(w, "name", host->name);
     json_member_string(w, "status", host_state_names[host_state_of(host)]);
     json_member_time(w, "since", host->since_ms);
-    json_member_string(w, "node_id", host->is_up ? host->node : NULL);
+    json_member_string(w, "node_id", host->is_up && !host->is_away ? host->node : NULL);
     write_settings(host, w);
     json_member_bool(w, "paused", host->facts.is_paused != 0);
     json_member_bool(w, "ephemeral", host->is_ephemeral != 0);
@@ -71,6 +71,7 @@ static enum status read_host(struct host_query *query, struct state_view *view, 
     enum status status = host_find(view, query->name, &query->scope, &host, err);
     if (status != STATUS_OK)
         return status;
+    etag_header((uint32_t)host.version, query->etag);
     json_object_begin(w);
     write_members(&host, w);
     while ((status = state_next_open_host_run(view, host.serial, &cursor, &run, err)) == STATUS_OK)
@@ -178,6 +179,31 @@ static void describe(const struct host_row *host, struct buffer *out)
     json_object_end(&w);
 }
 
+/* The host of the path, if it has the version that If-Match asks for. */
+static enum status find_wanted(struct host_change *change, struct state_view *view, struct host_row *ret,
+                               struct error *err)
+{
+    const struct bytes wanted = http_header_get(change->request, "If-Match");
+    bool matches = true;
+    host_name_copy(change->match->params[0], change->name);
+    enum status status = host_find(view, change->name, &change->api->caller.scope, ret, err);
+    change->has_if_match = wanted.size > 0 && memchr(wanted.data, '"', wanted.size) != NULL;
+    if (status == STATUS_OK && wanted.size > 0)
+        status = etag_matches(wanted, false, (uint32_t)ret->version, &matches, err);
+    if (status != STATUS_OK || matches)
+        return status;
+    return error_set(err, STATUS_VERSION_MISMATCH, "the host is at version %lld, If-Match asks for another",
+                     (long long)ret->version);
+}
+
+static void write_host(const struct host_row *host, struct buffer *out)
+{
+    struct json_writer w = json_writer_on(out);
+    json_object_begin(&w);
+    write_members(host, &w);
+    json_object_end(&w);
+}
+
 /* `tags` of the body is a merge patch. */
 static void merge_tags(const struct host_change *change, const struct buffer *before, struct buffer *out)
 {
@@ -207,9 +233,12 @@ static void encode_patch(struct host_change *change, struct host_row *host, int6
     }
     host->is_draining = field_bool(&change->body, "draining", host->is_draining != 0);
     describe(host, &after);
-    host_edit_encode(&(struct host_edit){host->serial, (changes & HOST_SETS_TAGS) != 0 ? host->version : 0, changes,
-                                         host->tags, host->scopes, host->is_draining},
-                     change->command);
+    if (change->preview != NULL)
+        write_host(host, change->preview);
+    host_edit_encode(
+        &(struct host_edit){host->serial, (changes & HOST_SETS_TAGS) != 0 || change->has_if_match ? host->version : 0,
+                            changes, host->tags, host->scopes, host->is_draining},
+        change->command);
     if (tags.failed != STATUS_OK || scopes.failed != STATUS_OK)
         change->command->failed = STATUS_NO_MEMORY;
     host_change_audit(change, "host.update", &(struct audit_target){.type = "host", .name = change->name}, &before,
@@ -229,8 +258,8 @@ static enum status build_patch(struct host_change *change, struct state_view *vi
     struct host_row host;
     if ((changes & ~HOST_SETS_DRAINING) != 0 && change->api->caller.role != ROLE_ADMINISTRATOR)
         return error_set(err, STATUS_FORBIDDEN, "only an administrator may change \"tags\" and \"for\" of a host");
-    host_name_copy(change->match->params[0], change->name);
-    enum status status = host_find(view, change->name, &change->api->caller.scope, &host, err);
+    enum status status = find_wanted(change, view, &host, err);
+    change->has_etag = true;
     if (status == STATUS_OK)
         encode_patch(change, &host, changes);
     return status;
@@ -240,13 +269,10 @@ static enum status answer_host(const struct host_change *change, struct state_vi
                                struct error *err)
 {
     static const struct scope all;
-    struct json_writer w = json_writer_on(out);
     struct host_row host;
     enum status status = host_find(view, change->name, &all, &host, err);
-    json_object_begin(&w);
     if (status == STATUS_OK)
-        write_members(&host, &w);
-    json_object_end(&w);
+        write_host(&host, out);
     return status;
 }
 
@@ -254,11 +280,13 @@ static enum status build_removal(struct host_change *change, struct state_view *
 {
     struct host_row host;
     struct buffer before;
-    host_name_copy(change->match->params[0], change->name);
-    enum status status = host_find(view, change->name, &change->api->caller.scope, &host, err);
+    enum status status = find_wanted(change, view, &host, err);
     if (status != STATUS_OK)
         return status;
-    host_edit_encode(&(struct host_edit){.host = host.serial, .changes = HOST_REMOVES}, change->command);
+    host_edit_encode(
+        &(struct host_edit){
+            .host = host.serial, .expected_version = change->has_if_match ? host.version : 0, .changes = HOST_REMOVES},
+        change->command);
     describe(&host, &before);
     host_change_audit(change, "host.delete", &(struct audit_target){.type = "host", .name = change->name}, &before,
                       NULL);
@@ -272,13 +300,14 @@ static const struct host_query_type list = {
     .statuses = host_state_names,
     .cursor = 'H',
     .read = read_list};
-static const struct host_change_type patch = {.fields = (const char *const[]){"tags", "for", "draining", NULL},
+static const struct host_change_type patch = {.query = (const char *const[]){"dry_run", NULL},
+                                              .fields = (const char *const[]){"tags", "for", "draining", NULL},
                                               .build = build_patch,
                                               .answer = answer_host,
                                               .http_status = 200,
                                               .refusal = "the host has changed meanwhile; try again"};
 static const struct host_change_type removal = {
-    .build = build_removal, .http_status = 204, .refusal = "the host is removed already"};
+    .build = build_removal, .http_status = 204, .refusal = "the host has changed meanwhile, or is removed already"};
 
 /* A drained host runs no job of any scope, so a token for some jobs may not drain it. */
 const struct route host_routes[] = {

@@ -135,7 +135,7 @@ static void on_read(struct operation *operation, enum status status, const struc
                        query->next); /* fits */
     answer_bytes(operation->api, operation->token, 200,
                  query->is_csv ? "text/csv; charset=utf-8; header=present" : "application/json", &query->out,
-                 query->type->has_csv ? headers : NULL);
+                 query->type->has_csv ? headers : query->etag);
     operation_end(operation);
 }
 

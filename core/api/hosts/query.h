@@ -3,6 +3,7 @@
 #define CHRONOS_API_HOSTS_QUERY_H
 
 #include "api/request/context.h"
+#include "api/request/etag.h"
 #include "api/request/pagination.h"
 #include "state/hosts/read.h"
 
@@ -19,6 +20,7 @@ struct host_query {
     int64_t names_max; /* `hosts` */
     bool has_names, is_csv;
     struct buffer out;
+    char etag[ETAG_HEADER_SIZE]; /* the header; "": none */
     char next[CURSOR_TEXT_SIZE]; /* "": the last page */
 };
 

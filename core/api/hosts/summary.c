@@ -12,7 +12,7 @@
 enum {
     LOST_TOGETHER_MS = 60000, /* between one loss and the next */
     LOST_ENTRIES_MAX = 20,
-    LOST_NAMES_MAX = 10,
+    NAMES_MAX = 10,
     COMPARISONS_MAX = 100000, /* of names with patterns, for a warning */
 };
 
@@ -29,7 +29,7 @@ void hosts_append_counts(const struct api *api, const struct scope *scope, struc
     json_object_end(&w);
 }
 
-/* --- lost hosts --- */
+/* --- lost and paused hosts --- */
 
 static int by_loss(const void *a, const void *b)
 {
@@ -45,7 +45,7 @@ static void write_lost(const struct host_entry *const *hosts, uint32_t count, st
     json_member_int(w, "count", count);
     json_key(w, "hosts");
     json_array_begin(w);
-    for (uint32_t i = 0; i < count && i < LOST_NAMES_MAX; i++)
+    for (uint32_t i = 0; i < count && i < NAMES_MAX; i++)
         json_string(w, hosts[i]->name);
     json_array_end(w);
     json_object_end(w);
@@ -86,6 +86,16 @@ void hosts_append_lost(const struct api *api, const struct scope *scope, struct 
     if (seen > 0)
         write_losses(lost, count, out);
     free(lost);
+}
+
+void hosts_append_paused_agents(const struct api *api, const struct scope *scope, struct buffer *out)
+{
+    const struct host_entry *host;
+    uint32_t count = 0;
+    for (uint32_t cursor = 0; count < NAMES_MAX && (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
+        if (host->state == HOST_STATE_PAUSED && scope_sees_host(scope, host->scopes)) /* names need no escapes */
+            buffer_appendf(out, "%s\"%s\"", count++ == 0 ? ",\"paused_hosts\":[" : ",", host->name);
+    buffer_append_string(out, count > 0 ? "]" : "");
 }
 
 /* --- warnings of a job --- */

@@ -191,6 +191,12 @@ static enum status encode_token(struct host_change *change, struct host_token *t
     if (status != STATUS_OK)
         return status;
     host_token_add_encode(token, change->command);
+    if (change->preview != NULL) {
+        struct json_writer preview = json_writer_on(change->preview);
+        json_object_begin(&preview);
+        write_members(token, cluster_wall_ms(change->api->config.cluster), 0, &preview);
+        json_object_end(&preview);
+    }
     buffer_init(&after, TEXTS_MAX);
     json_object_begin(&w);
     write_settings(token, &w);
@@ -276,6 +282,15 @@ static enum status answer_token(const struct host_change *change, struct state_v
 
 /* --- revoking --- */
 
+static enum status answer_revocation(const struct host_change *change, struct state_view *view, struct buffer *out,
+                                     struct error *err)
+{
+    (void)view;
+    (void)err;
+    buffer_appendf(out, "{\"removed_hosts\":%u,\"hosts\":%u}", change->removed, change->kept);
+    return STATUS_OK;
+}
+
 static enum status build_revocation(struct host_change *change, struct state_view *view, struct error *err)
 {
     const struct host_entry *host;
@@ -297,16 +312,7 @@ static enum status build_revocation(struct host_change *change, struct state_vie
     host_change_audit(change, "host_token.delete", &(struct audit_target){.type = "host_token", .name = token.name},
                       NULL, &after);
     buffer_deinit(&after);
-    return STATUS_OK;
-}
-
-static enum status answer_revocation(const struct host_change *change, struct state_view *view, struct buffer *out,
-                                     struct error *err)
-{
-    (void)view;
-    (void)err;
-    buffer_appendf(out, "{\"removed_hosts\":%u,\"hosts\":%u}", change->removed, change->kept);
-    return STATUS_OK;
+    return change->preview != NULL ? answer_revocation(change, view, change->preview, err) : STATUS_OK;
 }
 
 /* --- the key --- */
@@ -359,6 +365,7 @@ static const struct host_query_type one = {.read = read_tokens}, key = {.read = 
 static const struct host_query_type list = {
     .known = (const char *const[]){"limit", "cursor", NULL}, .cursor = 'J', .read = read_tokens};
 static const struct host_change_type creation = {
+    .query = (const char *const[]){"dry_run", NULL},
     .fields = (const char *const[]){"name", "names", "tags", "for", "uses", "expires_in", "ephemeral", NULL},
     .build = build_token,
     .answer = answer_token,
@@ -370,7 +377,7 @@ static const struct host_change_type replacement = {
     .answer = answer_token,
     .http_status = 201,
     .refusal = "the host is removed, or there are too many valid host tokens"};
-static const struct host_change_type revocation = {.query = (const char *const[]){"remove_hosts", NULL},
+static const struct host_change_type revocation = {.query = (const char *const[]){"remove_hosts", "dry_run", NULL},
                                                    .build = build_revocation,
                                                    .answer = answer_revocation,
                                                    .http_status = 200,

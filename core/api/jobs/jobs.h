@@ -3,6 +3,7 @@
 #define CHRONOS_API_JOBS_JOBS_H
 
 #include "api/request/context.h"
+#include "api/request/etag.h"
 #include "job/fields.h"
 
 /* Appends the job's JSON without the fields of the scheduler; any thread. The object stays open: job_write_next, on the
@@ -32,13 +33,5 @@ must_use enum status job_fields_parse(const struct http_request *request, struct
 /* Appends only the selected members of `text`, a JSON object. */
 must_use enum status job_fields_select(const struct job_fields *fields, struct bytes text, struct buffer *out,
                                        struct error *err);
-
-/* True if a list of entity tags ("\"3\", W/\"4\"" or "*") contains this version. `weak`: weak tags count too
- * (If-None-Match). MALFORMED if it is not such a list. */
-must_use enum status etag_matches(struct bytes list, bool weak, uint32_t version, bool *ret, struct error *err);
-
-/* "ETag: \"3\"\r\n" */
-enum { ETAG_HEADER_SIZE = 32 };
-void etag_header(uint32_t version, char out[ETAG_HEADER_SIZE]);
 
 #endif

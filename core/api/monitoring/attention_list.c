@@ -123,6 +123,7 @@ static bool finish_attention(struct api *api, void *data, struct bytes read, str
     buffer_append_string(out, "],\"notifiers\":");
     buffer_append(out, (const char *)read.data + overview->notifiers_begin, read.size - overview->notifiers_begin);
     hosts_append_lost(api, &overview->scan.caller.scope, out);
+    hosts_append_paused_agents(api, &overview->scan.caller.scope, out);
     buffer_appendf(out, ",\"counts\":{\"jobs\":%u,\"enabled\":%u,\"running\":%llu,\"attention\":%u",
                    overview->scan.counts.jobs, overview->scan.counts.enabled,
                    (unsigned long long)overview->scan.counts.running, overview->scan.counts.attention);

@@ -464,22 +464,26 @@ routes:
     query:
       name: text - names or patterns, with commas
       tag.KEY: map of text - value of a tag; all must match
-      status: up|lost|draining|paused
+      status: up|lost|draining|paused|away
       token: text - name of the host token
     "200": HostPage
   GET /api/v1/hosts/{host}:
     id: getHost
     summary: Read a host
     "200": Host
+    sends: ETag
   PATCH /api/v1/hosts/{host}:
     id: patchHost
     summary: Drain a host; an administrator also changes `tags` and `for`
+    takes: dry_run If-Match
     body: HostPatch
     "200": Host
+    sends: ETag
     refuses: 409
   DELETE /api/v1/hosts/{host}:
     id: removeHost
     summary: Remove a host
+    takes: If-Match
     "204":
   POST /api/v1/hosts/{host}/replace:
     id: replaceHost
@@ -503,7 +507,9 @@ routes:
   POST /api/v1/host-tokens:
     id: createHostToken
     summary: Create a host token, which only this answer shows
+    takes: dry_run
     body: NewHostToken
+    "200": HostToken - with dry_run
     "201": HostToken
     refuses: 409
   GET /api/v1/host-tokens/{host_token}:
@@ -513,6 +519,7 @@ routes:
   DELETE /api/v1/host-tokens/{host_token}:
     id: deleteHostToken
     summary: Revoke a host token
+    takes: dry_run
     query:
       remove_hosts: boolean - true also removes the hosts that joined with it
     "200": RevokedHostToken
@@ -1189,8 +1196,8 @@ types:
   # --- hosts ---
   Host:
     name: text
-    status: up|lost|draining|paused
-    since: time or null - it is up, or lost, since then
+    status: up|lost|draining|paused|away
+    since: time or null - it is lost since then, or else was not lost
     node_id: text or null - the node with its link
     tags: map of text
     for: map of text - the scope that may use it
@@ -1214,6 +1221,7 @@ types:
     lost: integer
     draining: integer
     paused: integer
+    away: integer
   HostPage:
     hosts: list of Host
     counts: HostCounts - by all filters but status
@@ -1648,6 +1656,7 @@ types:
     notifiers: list of FailingNotifier - those that can't deliver
     paused_rollouts?: list of PausedRollout - the oldest 20
     lost_hosts?: list of LostHosts - newest first
+    paused_hosts?: list of text - at most 10
     counts: AttentionCounts
   OpenRuns:
     running: integer - runs that a node runs or is about to start

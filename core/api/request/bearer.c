@@ -173,7 +173,10 @@ enum status bearer_check_role(const struct caller *caller, const struct route *r
     if (needed != ROLE_NONE && caller->role >= needed) {
         if ((route->flags & ROUTE_CLUSTER) == 0 || scope_is_all(&caller->scope))
             return STATUS_OK;
-        return error_set(err, STATUS_FORBIDDEN, "this request concerns all jobs; the scope of the token \"%s\" is %s",
+        return error_set(err, STATUS_FORBIDDEN, "%s; the scope of the token \"%s\" is %s",
+                         strstr(route->pattern, "/hosts/") != NULL
+                             ? "a host can serve other scopes too, so only a token without a scope may change it"
+                             : "this request concerns all jobs",
                          caller->name, scope_text(&caller->scope, scope));
     }
     if (caller->name[0] == '\0')

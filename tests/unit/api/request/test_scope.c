@@ -215,7 +215,8 @@ static void what_concerns_all_jobs_needs_no_scope(void **state)
             continue;
         path_of(api_routes()->items[i].pattern, "", &own_run, path);
         ask(api_routes()->items[i].method, path, NULL, NULL);
-        expect(403, "this request concerns all jobs");
+        expect(403,
+               strstr(path, "/hosts/") != NULL ? "a host can serve other scopes" : "this request concerns all jobs");
         count++;
     }
     assert_true(count > 0);
