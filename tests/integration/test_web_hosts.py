@@ -116,7 +116,20 @@ class Hosts(PageCase):
     def follow_a_rollout(self):
         page = self.page
         self.first = self.node.trigger("rotate")["id"]
-        self.go(f"runs/{self.first}", r"1 running\s+2 waiting")
+        self.go("jobs/rotate", "Every time it was due")
+        goes_on = " A rollout of rotate goes on unchanged, and 2 more hosts can start"
+        page.press("Pause")
+        page.press("Pause it")
+        page.sees("rotate is paused.*" + goes_on)
+        page.press("Disable")
+        page.sees("until you enable it." + goes_on)
+        page.press("Edit")
+        page.write("Schedule", "@yearly")
+        page.press("Save")
+        page.sees("rotate is saved.*" + goes_on)
+        self.node.delete(f"/api/v1/pauses/{self.node.get('/api/v1/pauses').json['pauses'][0]['id']}")
+        page.press("Pause or cancel it")
+        page.sees(r"1 running\s+2 waiting")
         page.press("Pause")
         page.sees("rotate is paused: 0 of 3 hosts done")
         (self.node.work / "go").touch()
@@ -172,6 +185,11 @@ class Hosts(PageCase):
         page.press("Give up")
         page.press("Give it up")
         self.assertEqual(node.ended(run)["hosts"]["success"], 1)
+        node.create(name="hasty", schedule="@manually", command="true", placement={"hosts": ["db-1"], "all": True}, rollout={"wait_for_absent": "0s"})
+        self.go(f"runs/{node.ended(node.trigger('hasty')['id'])['id']}", "Repeat on hosts that missed it")
+        page.press("Repeat on hosts that missed it")
+        page.press("Repeat it there")
+        wait_for(lambda: node.get("/api/v1/executions?job=hasty&trigger=replay&status=failed").json["executions"], "the replay")
         node.create(name="one", schedule="@manually", command="echo alone", placement={"hosts": ["web-1"]})
         self.go(f"runs/{node.trigger('one')['id']}", r"(?s)one succeeded.*Host\s+web-1.*alone")
         self.assertEqual([node.metric(name) for name in ('chronos_hosts{status="up"}', 'chronos_hosts{status="lost"}', "chronos_open_host_runs",

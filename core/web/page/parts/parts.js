@@ -2,7 +2,7 @@
 import {Component, forwardRef, Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, isLost, may, server, useApi} from "../api.js";
 import {now} from "../clock.js";
-import {coming, elsewhere, exactly, field, result} from "../words.js";
+import {coming, count, elsewhere, exactly, field, result} from "../words.js";
 
 /** A coloured mark. The words beside it say the same. */
 export const Mark = ({of}) => h("span", {className: `mark ${of}`, "aria-hidden": true});
@@ -56,6 +56,34 @@ export const Action = ({needs = "operator", everywhere = false, disabled = false
 let setSaid = (/** @type {any} */ _said) => {};
 /** @param {string} text @param {{text: string, href?: string, onClick?: () => void}} [link] */
 export const say = (text, link) => setSaid({text, link, at: Date.now()});
+
+/** Adds to the line that begins with `text` a rollout that can still start hosts, if `isMeant` accepts one. */
+async function addRollout(text, path, isMeant) {
+  try {
+    for (const status of ["running", "pending"])
+      for (const run of (await call("GET", `${path}?status=${status}&limit=100`)).executions) {
+        if (!(run.hosts?.pending > 0) || run.hosts.paused || !(await isMeant(run))) continue;
+        const note = `A rollout of ${run.job_name} goes on unchanged, and ${count(run.hosts.pending, "more host")} can start.`;
+        setSaid((said) => (said?.text === text ? {...said, text: `${text} ${note}`, link: {href: `#/runs/${run.id}`, text: "Pause or cancel it"}} : said));
+        return;
+      }
+  } catch {
+    // The change is made, and the line says so.
+  }
+}
+
+/** `say` for a job that was changed or disabled, which stops no rollout. */
+export function sayChanged(job, text, link) {
+  say(text, link);
+  if (job.placement?.hosts) addRollout(text, `jobs/${job.id}/executions`, () => true);
+}
+
+/** `say` for a pause that has begun, which stops no rollout that a person has started. */
+export function sayPaused(pause, text, link) {
+  say(text, link);
+  addRollout(text, "executions", async (run) => ["manual", "replay"].includes(run.trigger) && (await call("GET", `jobs/${run.job_id}`)).health.pause === pause.id);
+}
+
 export function Said() {
   const [said, set] = useState(null);
   setSaid = set;
@@ -101,8 +129,8 @@ export const sayStarted = (run) =>
 
 export const runNow = (name) => act("POST", `jobs/${name}/trigger`, undefined, sayStarted);
 export const disable = (name) =>
-  act("POST", `jobs/${name}/disable`, undefined, () =>
-    say(`${name} is disabled. Its schedule starts no run until you enable it.`, {text: "Undo", onClick: () => enable(name)}),
+  act("POST", `jobs/${name}/disable`, undefined, (job) =>
+    sayChanged(job, `${name} is disabled. Its schedule starts no run until you enable it.`, {text: "Undo", onClick: () => enable(name)}),
   );
 export const enable = (name) =>
   act("POST", `jobs/${name}/enable`, undefined, (job) => say(`${name} is enabled${job.health?.state === "paused" ? ", but still paused" : ""}.`));

@@ -13,24 +13,27 @@ const NAMED = 12; // hosts of a group
 const GROUPS = 5; // before "Show all"
 const POLL_MS = 2000; // no event tells of a single host
 
+const MISSED = ["host_absent", "host_paused", "host_lost", "rollout"]; // reasons of a run that hosts have missed
+
 const isOpen = (run) => run.status === "running" || run.status === "pending";
 
 /** How often the views of a run ask again. They also do when it ends, because this value changes then. */
 export const polling = (run) => ({topics: [], everyMs: isOpen(run) ? POLL_MS : undefined});
 
-/** Pause, resume, and the repetition on the hosts that failed. */
+/** Pause, resume, and the repetition on the hosts that failed or missed the run. */
 export function RolloutActions({run}) {
   const {id, hosts} = run;
   const [isAsking, setAsking] = useState(false);
-  const left = hosts.failed + hosts.unknown;
+  const failed = hosts.failed + hosts.unknown;
+  const isMissed = hosts.skipped > 0 && MISSED.includes(run.reason);
   const pause = () => act("POST", `executions/${id}/pause`, undefined, () => say("The run is paused. Hosts that have started will finish."));
   const resume = () => act("POST", `executions/${id}/resume`, undefined, () => say("The run continues."));
   const repeat = () => act("POST", `executions/${id}/replay`, {hosts: "failed"}, sayStarted);
   if (isOpen(run)) return h(Action, {primary: hosts.paused, onClick: hosts.paused ? resume : pause}, hosts.paused ? "Resume" : "Pause");
-  return left > 0 && h(Fragment, null,
-    h(Action, {primary: true, onClick: () => setAsking(true)}, "Repeat on failed hosts"),
+  return (failed > 0 || isMissed) && h(Fragment, null,
+    h(Action, {primary: true, onClick: () => setAsking(true)}, failed > 0 ? "Repeat on failed hosts" : "Repeat on hosts that missed it"),
     isAsking &&
-      h(Confirm, {title: `Repeat it on ${count(left, "host")}?`, action: "Repeat it there", otherwise: "Not now", onConfirm: repeat, onClose: () => setAsking(false)},
+      h(Confirm, {title: `Repeat it on ${hosts.skipped === 0 ? count(failed, "host") : failed > 0 ? "the hosts that failed or missed it" : "the hosts that missed it"}?`, action: "Repeat it there", otherwise: "Not now", onConfirm: repeat, onClose: () => setAsking(false)},
         h("p", null, "It runs as it was, on each host where it failed or where its result is unknown. Hosts that missed it, were drained or were left out by a stop get it, too."),
       ),
   );

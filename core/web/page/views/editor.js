@@ -2,7 +2,7 @@
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, useAccess, useApi} from "../api.js";
 import {after, beyondExit, capital, duration, exactly, field, hasSchedule, kind, plain, result, value, zone, zoneName} from "../words.js";
-import {Action, Button, copy, explain, Mark, NextTimes, say, useRested, Waiting} from "../parts/parts.js";
+import {Action, Button, copy, explain, Mark, NextTimes, sayChanged, useRested, Waiting} from "../parts/parts.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
 import {Choice, errorAt, Field, Names, Options, Parsed} from "../parts/form.js";
 import {Placement} from "../parts/placement.js";
@@ -367,7 +367,7 @@ export function Editor({name, query, now}) {
     try {
       const saved = await store(name, from, from === base ? job : {...job, version: from.version});
       forgetDraft(place);
-      say(`${saved.name} is saved.${saved.warnings?.length ? ` Note: ${saved.warnings.join("; ")}.` : ""}`);
+      sayChanged(saved, `${saved.name} is saved.${saved.warnings?.length ? ` Note: ${saved.warnings.join("; ")}.` : ""}`);
       location.hash = `#/jobs/${saved.name}`;
     } catch (error) {
       if (error.code === "VERSION_MISMATCH") setConflict({base, theirs: await call("GET", `jobs/${name}`)});

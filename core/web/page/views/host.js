@@ -14,7 +14,7 @@ const pathOf = (name) => `hosts/${encodeURIComponent(name)}`;
 function lead(host, now) {
   const since = when(Date.parse(host.since), now);
   return [
-    host.status === "lost" ? `Lost since ${since}. On that machine, "chronos agent status" says why.` : `Up since ${since}.`,
+    host.status === "lost" ? `Lost since ${since}. On that machine, "chronos agent status" says why.` : host.node_id ? `Up since ${since}.` : "Away: its link has ended, so it gets no new runs. It is lost unless it is back within about 30 seconds.",
     host.draining && "Draining: it gets no new runs.",
     host.paused && "Paused on the machine, with \"chronos agent pause\".",
     host.awaits_replacement && "It waits for another machine to join with its name.",
@@ -55,7 +55,7 @@ function Runs({name, now}) {
   );
 }
 
-function Actions({host: {name, draining}, onReplaced}) {
+function Actions({host: {name, draining, running}, onReplaced}) {
   const [asked, setAsked] = useState("");
   const path = pathOf(name);
   const drain = () => act("PATCH", path, {draining: !draining}, () => say(draining ? `${name} gets runs again.` : `${name} gets no new runs. Those that have started will finish.`));
@@ -71,7 +71,7 @@ function Actions({host: {name, draining}, onReplaced}) {
     h(Action, {needs: "administrator", onClick: () => (location.hash = `#/hosts/${name}/edit`)}, "Edit"),
     ["Replace", "Remove"].map((verb) => h(Action, {key: verb, needs: "administrator", onClick: () => setAsked(verb)}, verb)),
     ask("Replace", () => act("POST", `${path}/replace`, {}, onReplaced), "You get a token with which one new or reinstalled machine joins under this name.", "The host keeps its tags, its scope and its history."),
-    ask("Remove", remove, "Its agent is refused from now on, and it gets no further run.", "To come back, the machine must join with a new token."),
+    ask("Remove", remove, ...(running > 0 ? [`It has ${count(running, "open run")}. The cluster will get no result, and a command may go on.`] : []), "Its agent is refused from now on, and it gets no further run.", "To come back, the machine must join with a new token."),
   );
 }
 

@@ -7,7 +7,7 @@ import {Mark, Title, Waiting} from "../parts/parts.js";
 import {Table} from "../parts/table.js";
 
 const NONE = {name: "", tag: "", status: "", token: ""};
-const STATUSES = [["", "All"], ["up", "Up"], ["lost", "Lost"], ["draining", "Draining"], ["paused", "Paused"]];
+const STATUSES = [["", "All"], ["up", "Up"], ["away", "Away"], ["lost", "Lost"], ["draining", "Draining"], ["paused", "Paused"]];
 
 const NoHosts = () =>
   h("div", {className: "narrow"},

@@ -5,7 +5,7 @@ import {pausedJobs, readTime, when, zoneName} from "../words.js";
 import {readLabels, refusal} from "../document.js";
 import {errorAt, Field, Lines} from "../parts/form.js";
 import {Back, List, LISTED} from "../parts/lists.js";
-import {Action, explain, say} from "../parts/parts.js";
+import {Action, explain, sayPaused} from "../parts/parts.js";
 import {resume} from "../parts/pauses.js";
 
 const which = (pause) => pausedJobs(pause, Infinity);
@@ -51,7 +51,7 @@ export function NewPause({now}) {
       const some = {...(jobs.length > 0 && {jobs}), ...(Object.keys(tags).length > 0 && {tags})};
       const pause = await call("POST", "pauses", {...some, from: readComing("from", draft.from, now), until: readComing("until", draft.until, now), reason: draft.reason});
       location.hash = "#/settings/pauses";
-      say(`The pause of ${which(pause)} ${pause.state === "planned" ? "is planned" : "has begun"}.`);
+      sayPaused(pause, `The pause of ${which(pause)} ${pause.state === "planned" ? "is planned" : "has begun"}.`);
     } catch (error) {
       setProblem(error);
     }
