@@ -62,6 +62,8 @@ class HostsTest(CtlCase):
         self.assertEqual(job["placement"], {"hosts": ["web-*"], "all": True})
         self.assertEqual((job["rollout"]["at_once"], job["rollout"]["stop_after"]), ("10%", 2))
         self.assertIn("2", self.out(*from_guide("job explain rotate")))
+        self.assertRegex(self.out("job", "explain", "rotate", "--at", "2099-01-01 01:00:01"), r"(?s)not due.*Within 5 seconds of that time:\n.*future")
+        self.assertNotIn("Within", self.out("job", "explain", "rotate", "--at", "2099-01-01 01:00:06"))
         self.assertIn('no host "wbe-07"', self.err("job", "explain", "rotate", "--host", "wbe-07", code=NOT_FOUND))
         file = self.file("jobs.yaml", self.out("job", "export"))
         self.out("job", "diff", "-f", file)
@@ -86,6 +88,8 @@ class HostsTest(CtlCase):
         self.assertEqual(self.out("host", "run", "web-*", "--", "printf", "%s\\n", "a  'b'"), "web-[06-08] (3 hosts): success\n  a  'b'\n")
         self.assertIn(" /\n", self.out(*from_guide("df -h /")))
         self.assertIn("load average", self.out(*from_guide("-- uptime")))
+        self.assertRegex(self.out("run", "list"), r" host-run-uptime-[0-9a-f]{12} ")
+        self.assertRegex(json.loads(self.out("host", "run", "web-07", "-o", "json", "--", "key=/secret true"))["job_name"], r"^host-run-[0-9a-f]{12}$")
         out, err = self.ctl("host", "run", "web-[06-08]", "--", f"if {ON_07}; then printf 'no\\033[2J\\n'; exit 3; fi", code=RUN_FAILED)
         self.assertRegex(out, r"^web-\[06,08\] \(2 hosts\): success\nweb-07: failed, .* code 3\n  no\\x1b\[2J\n$")
         self.assertIn("3 hosts: 2 success, 1 failed", err)
@@ -167,7 +171,8 @@ class HostsTest(CtlCase):
         self.create("steps", f"echo started; until [ -e {gate} ]; do sleep 0.05; done; rm {gate}; echo done", "--at-once", "1")
         run = self.trigger("steps")
         first = wait_for(lambda: self.out("run", "hosts", run, "--status", "running", "-o", "name").strip(), "the first host")
-        for change in ("pause set steps", "job disable steps", "job update steps --command true"):
+        file = self.file("steps.yaml", self.out("job", "get", "steps", "-o", "yaml"))
+        for change in ("pause set steps", "job disable steps", "job update steps --command true", f"job apply -f {file}"):
             self.assertIn(f"2 more hosts can start; to stop that: chronosctl run pause {run}", self.ctl(*change.split())[1])
         self.out("pause", "delete", "--all")
         self.assertIn("; paused", self.out(*from_guide("run pause", RUN=run)))
@@ -183,15 +188,19 @@ class HostsTest(CtlCase):
         wait_for(lambda: self.out("run", "hosts", run, "--status", "running", "-o", "name"), "the second host")
         self.out(*from_guide("run cancel", RUN=run))
         self.assertEqual(self.node.ended(run)["status"], "cancelled")
+        self.assertRegex(self.out("run", "get", run), r"\nweb-0.: cancelled( \(user\))?, on request")
 
     def test_an_absent_host(self):
         self.joined("web-25", self.token)
         self.assertRegex(self.out("status"), r"Hosts: +3 up, 1 lost\n")
         out, _ = self.ctl("host", "run", "web-*", "--", "true", code=RUN_FAILED)
         self.assertRegex(out, r"^web-\[06-08\] \(3 hosts\): success\nweb-25: skipped \(host_absent\)")
+        missed = self.out("run", "list", "--limit", "1", "-o", "name").strip()
+        self.assertIn("To repeat it on the hosts that missed it", self.out("run", "get", missed))
         self.create("waits", "true")
         run = self.trigger("waits")
         wait_for(lambda: self.node.execution(run)["hosts"]["success"] == 3, "the other hosts")
+        self.assertIn("web-25: warning: 1 open run will get no result", self.err("host", "remove", "web-2*", code=USAGE))
         self.out(*from_guide("run give-up", RUN=run))
         self.assertEqual(self.node.ended(run)["hosts"]["pending"], 0)
         self.assertRegex(self.out(*from_guide("host replace", **{"web-07": "web-25"})), r"^sudo chronos agent join \S+\n$")
@@ -199,10 +208,18 @@ class HostsTest(CtlCase):
         self.assertEqual(self.out(*from_guide("host remove", **{"web-07": "web-25"})), 'host "web-25" removed\n')
         self.err("host", "get", "web-25", code=NOT_FOUND)
 
+    def test_status_names_a_paused_host(self):
+        self.agents[1].call("pause")
+        self.addCleanup(wait_for, lambda: self.node.get("/api/v1/hosts").json["counts"]["up"] == 3, "the host to resume")
+        self.addCleanup(self.agents[1].call, "resume")
+        wait_for(lambda: self.out("host", "list", "--status", "paused", "-o", "name"), "the pause")
+        self.assertRegex(self.out("status"), r"2 up, 1 paused\nPaused: +web-07; on the host: sudo chronos agent resume\n")
+
     def test_edit_and_drain(self):
         self.assertEqual(self.out(*from_guide("host edit")), "3 hosts (web-[06-08]) updated\n")
         self.assertRegex(self.out(*from_guide("host list")), r"\nweb-07 +up .*dc=berlin.* team=web ")
-        self.out("host", "edit", "web-[06-08]", "--remove-tag", "dc", "--for", "")
+        self.assertEqual(self.ctl("host", "edit", "web-07", "--for", "team=web")[1], "")
+        self.assertIn("--for replaced team=web on 3 hosts (web-[06-08])", self.ctl("host", "edit", "web-[06-08]", "--remove-tag", "dc", "--for", "")[1])
         self.assertRegex(self.out("host", "get", "web-07"), r"\ntags: +role=web\nfor: +-\n")
         self.out(*from_guide("web-07 --wait"))
         self.assertEqual(self.out("host", "list", "--status", "draining", "-o", "name"), "web-07\n")

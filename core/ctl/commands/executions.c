@@ -163,12 +163,22 @@ static void add_counts_cell(struct table *table, const cJSON *counts)
     buffer_deinit(&text);
 }
 
+void append_run_error(const char *error, const char *status, struct buffer *out)
+{
+    const size_t size = strlen(status);
+    const bool repeats = strncmp(error, status, size) == 0 && strncmp(error + size, ": ", 2) == 0;
+    buffer_appendf(out, ", %s", repeats ? error + size + 2 : error);
+}
+
 void add_result_cell(struct table *table, const cJSON *execution)
 {
     const char *error = member_string(execution, "error"), *reason = member_string(execution, "reason");
+    const char *host = member_string(execution, "host");
     int64_t exit_code = member_int(execution, "exit_code", -1), status_code = member_int(execution, "status_code", -1);
     if (cJSON_HasObjectItem(execution, "waits_for"))
         add_wait_cell(table, cJSON_GetObjectItemCaseSensitive(execution, "waits_for"));
+    else if (member_is(execution, "status", "lost") && member_is(execution, "reason", "host_lost") && host != NULL)
+        table_cellf(table, CELL_PLAIN, "unknown on %s (host_lost)", host);
     else if (error != NULL)
         table_cell(table, CELL_PLAIN, error);
     else if (member_int(rollout_counts(execution), "total", 0) > 0)
@@ -385,7 +395,7 @@ int show_execution_done(struct invocation *invocation, const cJSON *execution, c
     if (reason != NULL)
         buffer_appendf(&line, " (%s)", reason);
     if (error != NULL)
-        buffer_appendf(&line, ", %s", error);
+        append_run_error(error, status != NULL ? status : "?", &line);
     if (error == NULL && member_int(rollout_counts(execution), "total", 0) > 0) {
         buffer_append_string(&line, ", ");
         rollout_append_counts(rollout_counts(execution), &line);

@@ -10,6 +10,8 @@ int show_executions(struct invocation *invocation, const cJSON *rows); /* a tabl
 /* Cells for a run or a host run: its duration so far; the most useful part of its result, such as "exit 3". */
 void add_elapsed_cell(struct invocation *invocation, struct table *table, const cJSON *execution);
 void add_result_cell(struct table *table, const cJSON *execution);
+/* Appends ", " and the error of a run, behind its status: without "cancelled: " if that is the status. */
+void append_run_error(const char *error, const char *status, struct buffer *out);
 /* Adds --host to the query, if it was given. */
 void append_host_filter(const struct invocation *invocation, struct buffer *path);
 /* Prints one line about a run: `run exec_... of job "x" <what>: failed (exit 3)`; in other formats the run

@@ -14,7 +14,7 @@
 #include "ctl/terminal/text.h"
 #include "state/rows/record.h"
 
-enum { TEXT_MAX = 64 * 1024, WORDS_SIZE = 128, RUNS_NAMED = 3 };
+enum { TEXT_MAX = 64 * 1024, WORDS_SIZE = 128, RUNS_NAMED = 3, NEAR_MS = 5000 };
 
 static int ask(struct invocation *invocation, const char *reference, const char *at, cJSON **ret)
 {
@@ -273,6 +273,31 @@ static void describe_waiting(struct invocation *invocation, const cJSON *group)
     buffer_deinit(&text);
 }
 
+/* A time from a log or a message can be a moment beside the due time that the user means. NULL: none is so near. */
+static const char *near_due_time(const cJSON *answer)
+{
+    int64_t at_ms, before_ms, after_ms;
+    if (!member_is(answer, "result", "not_a_slot") || !member_time(answer, "time", &at_ms))
+        return NULL;
+    if (member_time(answer, "before", &before_ms) && at_ms - before_ms <= NEAR_MS)
+        return member_string(answer, "before");
+    return member_time(answer, "after", &after_ms) && after_ms - at_ms <= NEAR_MS ? member_string(answer, "after")
+                                                                                  : NULL;
+}
+
+static void describe_near(struct invocation *invocation, const char *job, const cJSON *answer, const char *timezone)
+{
+    const char *at = near_due_time(answer);
+    const cJSON *one;
+    cJSON *near;
+    if (job == NULL || at == NULL || ask(invocation, job, at, &near) != EXIT_CODE_OK)
+        return;
+    buffer_append_string(&invocation->out, "Within 5 seconds of that time:\n");
+    cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(near, "answers"))
+        describe(invocation, one, timezone);
+    cJSON_Delete(near);
+}
+
 static int show_answer(struct invocation *invocation, const cJSON *answer)
 {
     const cJSON *one;
@@ -285,6 +310,8 @@ static int show_answer(struct invocation *invocation, const cJSON *answer)
         append_neighbour(invocation, one == answers->child ? job : NULL, one, "before", timezone);
         append_neighbour(invocation, one->next == NULL ? job : NULL, one, "after", timezone);
     }
+    if (cJSON_GetArraySize(answers) == 1)
+        describe_near(invocation, job, answers->child, timezone);
     cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(answer, "waiting"))
         describe_waiting(invocation, one);
     return EXIT_CODE_OK;

@@ -175,10 +175,10 @@ static void write_loss(const cJSON *loss, struct buffer *text)
 
 static void append_hosts(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
-    static const char *const states[] = {"up", "lost", "draining", "paused"};
+    static const char *const states[] = {"up", "away", "lost", "draining", "paused"};
     const cJSON *counts =
         cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(attention, "counts"), "hosts");
-    const cJSON *loss;
+    const cJSON *loss, *paused = cJSON_GetObjectItemCaseSensitive(attention, "paused_hosts");
     struct buffer text;
     int shown = 0;
     if (member_int(counts, "all", 0) == 0)
@@ -196,6 +196,13 @@ static void append_hosts(const struct invocation *invocation, const cJSON *atten
             buffer_append_string(&text, "and more; see chronosctl host list --status lost");
         if (shown <= LOSSES_SHOWN + 1)
             append_line(invocation, out, "Lost:", CELL_BAD, &text);
+    }
+    if (cJSON_GetArraySize(paused) > 0) {
+        buffer_clear(&text);
+        name_ranges_fold(paused, &text);
+        buffer_append_string(&text, member_int(counts, "paused", 0) > cJSON_GetArraySize(paused) ? " and more" : "");
+        buffer_append_string(&text, "; on the host: sudo chronos agent resume");
+        append_line(invocation, out, "Paused:", CELL_BUSY, &text);
     }
     buffer_deinit(&text);
 }

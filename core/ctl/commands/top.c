@@ -43,6 +43,8 @@ static int show_values(struct invocation *invocation, struct overview *overview)
                                 cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "notifiers"));
     (void)cJSON_AddItemToObject(all, "lost_hosts",
                                 cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "lost_hosts"));
+    (void)cJSON_AddItemToObject(all, "paused_hosts",
+                                cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "paused_hosts"));
     (void)cJSON_AddItemToObject(all, "paused_rollouts",
                                 cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "paused_rollouts"));
     int code = invocation_show(invocation, all);

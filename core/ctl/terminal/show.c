@@ -121,6 +121,7 @@ enum cell_style show_status_style(const char *status)
         {"ok", CELL_GOOD},        {"failing", CELL_BAD},  {"held", CELL_BAD},       {"blocked", CELL_BAD},
         {"missed", CELL_BAD},     {"silent", CELL_BAD},   {"slow", CELL_BUSY},      {"paused", CELL_FAINT},
         {"disabled", CELL_FAINT}, {"up", CELL_GOOD},      {"draining", CELL_FAINT}, {"unknown", CELL_BAD},
+        {"away", CELL_BUSY},
     };
     for (size_t i = 0; status != NULL && i < sizeof styles / sizeof *styles; i++)
         if (strcmp(styles[i].status, status) == 0)

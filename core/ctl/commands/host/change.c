@@ -7,6 +7,7 @@
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/flags.h"
+#include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
@@ -91,14 +92,53 @@ static int fill_edit(const struct arguments *arguments, cJSON *patch)
     return patch->child != NULL ? EXIT_CODE_OK : complain_usage("host edit needs --tag, --remove-tag or --for");
 }
 
+/* Adds the host's name to the member of `groups` that is named as its scope. */
+static void group_by_scope(const cJSON *host, cJSON *groups)
+{
+    struct buffer scope;
+    buffer_init(&scope, OUT_BYTES_MAX);
+    append_tags(cJSON_GetObjectItemCaseSensitive(host, "for"), &scope);
+    if (scope.size > 0) {
+        cJSON *names = cJSON_GetObjectItemCaseSensitive(groups, scope.data);
+        cJSON *name = cJSON_CreateString(member_string(host, "name"));
+        if (!cJSON_AddItemToArray(names != NULL ? names : cJSON_AddArrayToObject(groups, scope.data), name))
+            cJSON_Delete(name); /* without memory, less is shown */
+    }
+    buffer_deinit(&scope);
+}
+
+/* --for replaces, while --tag adds; so a team can lose its hosts by mistake. */
+static void tell_replaced(const cJSON *before, const cJSON *scope)
+{
+    cJSON *groups = cJSON_CreateObject();
+    const cJSON *host, *names;
+    struct buffer subject;
+    cJSON_ArrayForEach(host, cJSON_GetObjectItemCaseSensitive(before, "hosts"))
+        if (!cJSON_Compare(cJSON_GetObjectItemCaseSensitive(host, "for"), scope, true))
+            group_by_scope(host, groups);
+    buffer_init(&subject, OUT_BYTES_MAX);
+    cJSON_ArrayForEach(names, groups) {
+        buffer_clear(&subject);
+        append_subject(names, &subject);
+        complain(NULL, "--for replaced %s on %s", names->string, subject.size > 0 ? subject.data : "hosts");
+    }
+    buffer_deinit(&subject);
+    cJSON_Delete(groups);
+}
+
 static int run_host_edit(struct invocation *invocation)
 {
-    cJSON *patch = cJSON_CreateObject(), *names = NULL;
+    cJSON *patch = cJSON_CreateObject(), *names = NULL, *before = NULL;
     int code = patch != NULL ? fill_edit(&invocation->arguments, patch) : host_no_memory();
     if (code == EXIT_CODE_OK)
         code = host_select(invocation, false, &names, NULL);
+    if (code == EXIT_CODE_OK && arguments_has(&invocation->arguments, "for"))
+        code = host_list(invocation, false, 0, &before);
     if (code == EXIT_CODE_OK)
         code = change_each(invocation, names, patch, "updated");
+    if (code == EXIT_CODE_OK)
+        tell_replaced(before, cJSON_GetObjectItemCaseSensitive(patch, "for"));
+    cJSON_Delete(before);
     cJSON_Delete(names);
     cJSON_Delete(patch);
     return code;
@@ -170,12 +210,31 @@ static int confirm_removal(const cJSON *names)
     return code;
 }
 
+static int warn_of_open_runs(struct invocation *invocation, const char *name, bool *is_busy)
+{
+    cJSON *host = NULL;
+    const int code = host_call(invocation, "GET", "hosts", name, NULL, NULL, &host);
+    const int64_t running = member_int(host, "running", 0);
+    cJSON_Delete(host);
+    if (running > 0)
+        complain(name,
+                 "warning: %" PRId64
+                 " open %s will get no result, and a command may go on; host drain --wait waits for runs",
+                 running, running == 1 ? "run" : "runs");
+    *is_busy = *is_busy || running > 0;
+    return code;
+}
+
 static int run_host_remove(struct invocation *invocation)
 {
     cJSON *names = NULL;
-    bool is_exact = false;
+    bool is_exact = false, is_busy = false;
     int code = host_select(invocation, true, &names, &is_exact);
-    if (code == EXIT_CODE_OK && !is_exact && !arguments_switch(&invocation->arguments, "yes", false))
+    for (const cJSON *name = names != NULL ? names->child : NULL; name != NULL && code == EXIT_CODE_OK;
+         name = name->next)
+        code = warn_of_open_runs(invocation, name->valuestring, &is_busy);
+    const bool asks = !is_exact || (is_busy && isatty(STDIN_FILENO) == 1);
+    if (code == EXIT_CODE_OK && asks && !arguments_switch(&invocation->arguments, "yes", false))
         code = confirm_removal(names);
     if (code == EXIT_CODE_OK)
         code = change_each(invocation, names, NULL, "removed");
@@ -230,7 +289,7 @@ const struct command command_host_drain = {
 
 static const struct flag host_remove_flags[] = {
     HOST_FILTER_FLAGS,
-    {"yes", 'y', FLAG_SWITCH, NULL, "do not ask before removing the hosts that a pattern matches"},
+    {"yes", 'y', FLAG_SWITCH, NULL, "do not ask before removing hosts that a pattern matches, or that have open runs"},
     END_OF_FLAGS,
 };
 

@@ -8,7 +8,7 @@
 #define HOST_TAG_FLAG {"tag", 0, FLAG_LIST, "KEY=VALUE", "only hosts with this tag; repeatable, all must match"}
 #define HOST_FILTER_FLAGS \
     HOST_TAG_FLAG, \
-    {"status", 0, FLAG_TEXT, "STATUS", "only hosts that are up, lost, draining or paused"}, \
+    {"status", 0, FLAG_TEXT, "STATUS", "only hosts that are up, away, lost, draining or paused"}, \
     {"joined-with", 0, FLAG_TEXT, "NAME", "only hosts that joined with this host token"}
 /* clang-format on */
 
@@ -21,8 +21,9 @@ int host_patterns(const char *const *words, size_t count, cJSON **ret);
 bool host_is_pattern(const char *text); /* it has * or ? */
 /* Adds the query parameter `name`, unless there are no patterns. */
 void host_query_patterns(struct buffer *path, const cJSON *patterns);
-/* *ret is {"hosts": [...]} with the hosts that match the operands and HOST_FILTER_FLAGS; at most `limit` (0: all). */
-int host_list(struct invocation *invocation, int64_t limit, cJSON **ret);
+/* *ret is {"hosts": [...]} with the hosts that match the operands and, if `is_filtered`, HOST_FILTER_FLAGS; at most
+ * `limit` (0: all). */
+int host_list(struct invocation *invocation, bool is_filtered, int64_t limit, cJSON **ret);
 /* *ret is an array of the names that the operands select, each once: a pattern must match a host. `is_filtered`: the
  * command has HOST_FILTER_FLAGS. *ret_is_exact (may be NULL): the user has written each name. */
 int host_select(struct invocation *invocation, bool is_filtered, cJSON **ret, bool *ret_is_exact);

@@ -69,7 +69,7 @@ static bool is_unfiltered(const struct arguments *arguments)
 static int run_host_list(struct invocation *invocation)
 {
     cJSON *answer = NULL;
-    int code = host_list(invocation, arguments_number(&invocation->arguments, "limit", 0), &answer);
+    int code = host_list(invocation, true, arguments_number(&invocation->arguments, "limit", 0), &answer);
     if (code != EXIT_CODE_OK)
         return code;
     const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "hosts");

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "ctl/client/rest.h"
+#include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/host/rollout.h"
 #include "ctl/terminal/name_ranges.h"
@@ -313,7 +314,7 @@ static void write_heading(const cJSON *group, enum outputs_extent extent, struct
     if (reason != NULL)
         buffer_appendf(out, " (%s)", reason);
     if (error != NULL && error[0] != '\0')
-        buffer_appendf(out, ", %s", error);
+        append_run_error(error, text_of(group, "status"), out);
     else if (member_int(group, "exit_code", 0) > 0)
         buffer_appendf(out, ", exit code %" PRId64, member_int(group, "exit_code", 0));
 }

@@ -1,5 +1,4 @@
 /* host run: creates a temporary job, triggers it, prints the results, and deletes the job. */
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,8 +14,9 @@
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
+#include "state/hosts/match.h"
 
-enum { COMMAND_BYTES_MAX = 1 << 20, LINE_BYTES_MAX = 1024 };
+enum { COMMAND_BYTES_MAX = 1 << 20, LINE_BYTES_MAX = 1024, PROGRAM_BYTES_MAX = 20 };
 
 static volatile sig_atomic_t caught; /* the signal that ends the command */
 
@@ -113,15 +113,27 @@ static int add_placement(const struct arguments *arguments, size_t count, cJSON 
     return EXIT_CODE_OK;
 }
 
+/* The program at the beginning of the command, so that lists of runs hint at it. Empty if the first word is anything
+ * else, such as a variable with a secret. */
+static struct bytes program_of(const char *line)
+{
+    const char *end = line + strspn(line, "abcdefghijklmnopqrstuvwxyz0123456789_-./"), *begin = end;
+    while (begin > line && begin[-1] != '/')
+        begin--;
+    const size_t size = (size_t)(end - begin);
+    return (struct bytes){begin, (*end == '\0' || *end == ' ') && size <= PROGRAM_BYTES_MAX ? size : 0};
+}
+
 /* Name and tags put the job into the caller's scope, which `session` describes. */
 static int add_identity(const cJSON *session, cJSON *job)
 {
     const char *prefix = member_string(session, "name_prefix");
+    const struct bytes program = program_of(member_string(member(job, "command"), "command"));
     char name[2 * JOB_NAME_MAX];
     uint64_t random;
     random_bytes_secure(&random, sizeof random);
-    (void)snprintf(name, sizeof name, "%.*shost-run-%012" PRIx64, JOB_NAME_MAX, prefix != NULL ? prefix : "",
-                   random >> 16);
+    (void)snprintf(name, sizeof name, "%.*shost-run-%.*s%s%012" PRIx64, JOB_NAME_MAX, prefix != NULL ? prefix : "",
+                   (int)program.size, (const char *)program.data, program.size > 0 ? "-" : "", random >> 16);
     cJSON *tags =
         cJSON_IsObject(member(session, "tags")) ? cJSON_Duplicate(member(session, "tags"), true) : cJSON_CreateObject();
     if (!cJSON_AddItemToObject(job, "tags", tags)) {
@@ -166,7 +178,7 @@ static bool has_match(const cJSON *groups, const char *pattern)
     const cJSON *group, *name;
     cJSON_ArrayForEach(group, groups)
         cJSON_ArrayForEach(name, member(group, "hosts"))
-            if (cJSON_IsString(name) && fnmatch(pattern, name->valuestring, 0) == 0)
+            if (cJSON_IsString(name) && host_pattern_matches(pattern, name->valuestring))
                 return true;
     return false;
 }

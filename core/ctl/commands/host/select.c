@@ -1,7 +1,6 @@
 /* Finds the hosts that a command line names. */
 #include "ctl/commands/host/host.h"
 
-#include <fnmatch.h>
 #include <string.h>
 
 #include "ctl/client/rest.h"
@@ -9,6 +8,7 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "state/hosts/match.h"
 
 enum { QUERY_PATTERNS_MAX = 16 }; /* with more, chronosctl filters the list itself */
 
@@ -57,7 +57,7 @@ static bool matches_any(const cJSON *patterns, const char *name)
 {
     const cJSON *pattern;
     cJSON_ArrayForEach(pattern, patterns)
-        if (name != NULL && fnmatch(pattern->valuestring, name, 0) == 0)
+        if (name != NULL && host_pattern_matches(pattern->valuestring, name))
             return true;
     return false;
 }
@@ -98,12 +98,12 @@ static int list_matching(struct invocation *invocation, const cJSON *patterns, b
     return code;
 }
 
-int host_list(struct invocation *invocation, int64_t limit, cJSON **ret)
+int host_list(struct invocation *invocation, bool is_filtered, int64_t limit, cJSON **ret)
 {
     cJSON *patterns = NULL;
     int code = host_patterns(invocation->arguments.operands, invocation->arguments.operand_count, &patterns);
     if (code == EXIT_CODE_OK)
-        code = list_matching(invocation, patterns, true, limit, ret);
+        code = list_matching(invocation, patterns, is_filtered, limit, ret);
     cJSON_Delete(patterns);
     return code;
 }
@@ -118,7 +118,7 @@ static int check_each_matches(const cJSON *patterns, const cJSON *rows, bool has
     cJSON_ArrayForEach(pattern, patterns) {
         const cJSON *row = rows->child;
         while (row != NULL && (member_string(row, "name") == NULL ||
-                               fnmatch(pattern->valuestring, member_string(row, "name"), 0) != 0))
+                               !host_pattern_matches(pattern->valuestring, member_string(row, "name"))))
             row = row->next;
         if (row == NULL && !has_filter) {
             complain(NULL, "no host matches \"%s\"; chronosctl host list shows all", pattern->valuestring);

@@ -6,6 +6,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/apply.h"
 #include "ctl/manifest/job_match.h"
 #include "ctl/manifest/send.h"
@@ -109,6 +110,8 @@ static int replace(struct invocation *invocation, const struct applying *applyin
         return code;
     show_warnings(applying->item->label, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
     code = show_item_done(invocation, applying->item->kind, answer, moved || etag[0] == '\0' ? "updated" : "unchanged");
+    if (moved)
+        rollout_warn_of_open(invocation, answer);
     cJSON_Delete(answer);
     return code;
 }
