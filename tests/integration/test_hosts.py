@@ -175,6 +175,8 @@ class HostsTest(TestCase):
         self.assertEqual(self.ask("POST", "jobs", job("own", tags=WEB), 201, "web")["placement"]["for"], WEB)
         self.assertEqual(self.ask("PATCH", "jobs/own", {"placement": {"for": None}}, caller="web")["placement"]["for"], WEB)
         self.assertEqual(self.reached("own", "web"), ["web-1"])
+        at = self.ask("GET", "jobs/own/executions")["executions"][0]["scheduled_time"]
+        self.assertIn("placement.for", self.ask("GET", f"jobs/own/explain?host=db-1&at={at}")["answers"][0]["detail"])
         self.ask("PATCH", "jobs/own", {"placement": {"for": {"team": "db"}}}, 403, "web")
         self.ask("PATCH", "jobs/own", {"placement": {"for": None}}, 403, "editor")
         self.ask("POST", "jobs", job("x-any"), 403, "prefix")

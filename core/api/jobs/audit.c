@@ -4,6 +4,7 @@
 
 #include "api/request/answer.h"
 #include "base/json_members.h"
+#include "history/host_runs.h"
 #include "job/links.h"
 #include "job/masks.h"
 
@@ -178,10 +179,16 @@ struct audit_entry job_audit_cancel(const struct job_change *change, const struc
                                     struct state_view *view)
 {
     static struct open_run open; /* large; only the loop comes here */
-    struct error ignored;        /* apply refuses to cancel a run that is not open */
+    struct error ignored;        /* apply refuses to cancel a run that does not exist */
     char id[ID_TEXT_SIZE];
     bool is_open = state_get_open(view, execution, &open, &ignored) == STATUS_OK;
     id_format(EXECUTION_ID_PREFIX, execution, id);
-    const struct audit_target target = {"execution", id, is_open ? &open.job : NULL, is_open ? open.job_name : NULL};
+    struct audit_target target = {"execution", id, is_open ? &open.job : NULL, is_open ? open.job_name : NULL};
+    struct hosts_parent parent; /* of a run that has ended, and may still run on a lost host */
+    struct job_spec spec;
+    if (!is_open && hosts_parent_read(view, execution, &parent, &ignored) == STATUS_OK)
+        target = (struct audit_target){
+            "execution", id, state_get_spec(view, parent.serial, &spec, &ignored) == STATUS_OK ? &spec.id : NULL,
+            parent.job_name};
     return audit_describe(change->api, change->action, &target, NULL, NULL);
 }

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "history/explain_verdict.h"
 #include "schedule/local_time.h"
+#include "history/host_runs.h"
 
 enum { KEY_SIZE = 32 };
 #define MINUTE_MS INT64_C(60000)
@@ -126,6 +127,39 @@ static enum status explain_time(struct explaining *e, int64_t at_ms, struct verd
     return status;
 }
 
+/* A replay of failed hosts says nothing about the others. So the best run for a host is one in which that host
+ * succeeded, or else the newest in which it has a result. `whole` stays if there is none. */
+static const struct found_run *best_for_host(struct explaining *e, int64_t at_ms, const struct found_run *whole)
+{
+    const struct found_run *best = NULL;
+    struct host_run own;
+    struct error ignored; /* explain_run reads the row again, and reports */
+    for (uint32_t i = 0; i < e->runs.count; i++) {
+        const struct found_run *run = &e->runs.items[i];
+        if (run->scheduled_ms != at_ms ||
+            host_run_find(e->context.timetable.view, &run->execution, e->context.host, &own, &ignored) != STATUS_OK)
+            continue;
+        if (host_run_status(&own) == RUN_SUCCESS)
+            return run;
+        best = best != NULL ? best : run;
+    }
+    return best != NULL ? best : whole;
+}
+
+/* What the reason of a run on hosts leaves open. */
+static void say_of_hosts(struct explaining *e, const struct found_run *run, struct verdict *verdict)
+{
+    struct rollout_row rollout;
+    struct error ignored; /* a run on nodes has no rollout */
+    if (state_get_rollout(e->context.timetable.view, &run->execution, &rollout, &ignored) != STATUS_OK)
+        return;
+    if (rollout.is_held && !rollout.has_ended && (e->context.host == NULL || verdict->result == EXPLAIN_WAITING))
+        verdict_say(verdict, "A pause of the job holds the further hosts until it ends.");
+    if (reason_parse(verdict->reason) == REASON_NO_HOST && rollout.is_all &&
+        e->context.timetable.spec.rules.hosts_for.size > 0)
+        verdict_say(verdict, "Only hosts that are for the scope in placement.for match.");
+}
+
 /* `is_slot`: the job, or one above it, was due at that instant or has a run for it. */
 static enum status answer_at(struct explaining *e, int64_t at_ms, bool is_slot)
 {
@@ -134,12 +168,16 @@ static enum status answer_at(struct explaining *e, int64_t at_ms, bool is_slot)
     const struct found_run *run = found_runs_best(&e->runs, at_ms, &count);
     enum status status = STATUS_OK;
     buffer_init(&verdict.detail, EXPLAIN_DETAIL_MAX);
+    if (e->context.host != NULL && count > 1)
+        run = best_for_host(e, at_ms, run);
     if (run != NULL)
         status = explain_run(&e->context, run, &verdict);
     else if (is_slot)
         status = explain_time(e, at_ms, &verdict);
     else
         explain_no_slot(&e->context, at_ms, &verdict);
+    if (status == STATUS_OK && run != NULL)
+        say_of_hosts(e, run, &verdict);
     if (status == STATUS_OK) {
         json_object_begin(&e->w);
         write_time(e, "time", true, at_ms);

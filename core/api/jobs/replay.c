@@ -9,6 +9,8 @@
 #include "state/hosts/read.h"
 #include "execute/params.h"
 
+enum { NEWER_RUNS_MAX = 1000, REPLAY_DEPTH_MAX = 16 }; /* that the search for an earlier replay reads */
+
 static enum status read_answer(const struct execution_row *row, struct job_replay *ret, struct error *err)
 {
     cJSON *json = NULL;
@@ -101,6 +103,48 @@ enum status job_replay_read(struct state_view *view, const struct id *run, struc
     return status;
 }
 
+/* `newer` repeats the failed hosts of `run`, or of such a replay, and has done work or may still do it. */
+static bool has_repeated(struct state_view *view, const struct id *newer, const struct id *run)
+{
+    struct rollout_row row;
+    struct error ignored; /* retention may have deleted it */
+    if (state_get_rollout(view, newer, &row, &ignored) != STATUS_OK ||
+        (row.has_ended && (row.counts[RUN_SUCCESS] == 0 || row.cancel != REASON_NONE)))
+        return false;
+    for (int depth = 0; depth < REPLAY_DEPTH_MAX && !id_is_zero(&row.failed_of); depth++) {
+        const struct id parent = row.failed_of;
+        if (id_compare(&parent, run) == 0)
+            return true;
+        if (state_get_rollout(view, &parent, &row, &ignored) != STATUS_OK)
+            break;
+    }
+    return false;
+}
+
+/* A second replay of the same failed hosts would do their work twice. */
+static enum status check_not_repeated(struct state_view *view, const struct id *run, uint64_t serial, struct error *err)
+{
+    static struct open_run open; /* large; only the loop comes here */
+    struct execution_row ended;
+    struct job_marks marks;
+    char text[ID_TEXT_SIZE];
+    enum status status = state_get_marks(view, serial, &marks, err);
+    struct id at = status == STATUS_OK ? marks.newest : *run;
+    for (int i = 0; i < NEWER_RUNS_MAX && status == STATUS_OK && !id_is_zero(&at) && id_compare(&at, run) != 0; i++) {
+        if (has_repeated(view, &at, run)) {
+            id_format(EXECUTION_ID_PREFIX, &at, text);
+            return error_set(err, STATUS_CONFLICT,
+                             "the run %s has already repeated these hosts; if some failed again, replay that run",
+                             text);
+        }
+        if ((status = state_get_open(view, &at, &open, err)) == STATUS_OK)
+            at = open.previous;
+        else if (status == STATUS_NOT_FOUND && (status = state_get_execution(view, &at, &ended, err)) == STATUS_OK)
+            at = ended.previous;
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 enum status job_replay_keep_failed(struct state_view *view, const struct id *run, struct job_replay *replay,
                                    struct error *err)
 {
@@ -115,7 +159,7 @@ enum status job_replay_keep_failed(struct state_view *view, const struct id *run
         return error_set(err, STATUS_CONFLICT,
                          "only a job with \"all\" in placement can repeat a run on its failed hosts");
     replay->cause.failed_hosts_of = *run;
-    return STATUS_OK;
+    return check_not_repeated(view, run, replay->serial, err);
 }
 
 void job_replay_deinit(struct job_replay *replay)
