@@ -165,6 +165,29 @@ class HostsTest(CtlCase):
         self.assertRegex(self.out(*from_guide("host runs")), rf"\n{run} +clean .* failed ")
         fixed.touch()
         self.assertIn("1 host: 1 success\nweb-07: success\n  ok\n", self.out(*from_guide("run replay", RUN=run), "--wait"))
+        self.assertIn("has already repeated these hosts", self.err("run", "replay", run, "--failed-hosts", code=REFUSED))
+        for host in ("web-06", "web-07"):
+            self.assertIn(f"On {host} the run has the status success", self.out("job", "explain", "clean", "--host", host))
+
+    def test_a_replay_names_the_failed_hosts_that_it_leaves_out(self):
+        self.create("moved", "false")
+        run = self.out("job", "trigger", "moved", "--wait", "-o", "name", code=RUN_FAILED).strip()
+        self.out("job", "update", "moved", "--hosts", "web-06,web-08")
+        for _ in range(2):  # a replay without a success does not hinder the next
+            self.assertIn("the replay left out web-07,", self.ctl("run", "replay", run, "--failed-hosts", "--wait", code=RUN_FAILED)[1])
+
+    def test_a_pause_of_the_job_is_named(self):
+        gate = self.node.work / "held"
+        self.out("job", "create", "--name", "held", "--schedule", "* * * * * *", "--max-runs", "1", "--hosts", "web-*", "--placement", "all",
+                 "--at-once", "1", "--command", f"until [ -e {gate} ]; do sleep 0.05; done")
+        run = wait_for(lambda: self.out("run", "list", "--job", "held", "--status", "running", "-o", "name").strip(), "the run")
+        self.out("pause", "set", "held")
+        gate.touch()
+        wait_for(lambda: self.node.execution(run)["hosts"]["paused"], "the pause to hold the rollout")
+        self.assertIn("A pause of the job holds", self.out("run", "get", run))
+        self.assertIn("A pause of the job holds", self.out("job", "explain", "held", "--at", self.node.execution(run)["scheduled_time"]))
+        self.out("pause", "delete", "--all")
+        self.assertEqual(self.node.ended(run)["status"], "success")
 
     def test_pause_resume_and_cancel(self):
         gate = self.node.work / "gate"
@@ -197,6 +220,8 @@ class HostsTest(CtlCase):
         self.assertRegex(out, r"^web-\[06-08\] \(3 hosts\): success\nweb-25: skipped \(host_absent\)")
         missed = self.out("run", "list", "--limit", "1", "-o", "name").strip()
         self.assertIn("To repeat it on the hosts that missed it", self.out("run", "get", missed))
+        self.create("hasty", "true", "--wait-for-absent", "0s")
+        self.assertIn("1 of 4 hosts missed", self.out("job", "trigger", "hasty", "--wait", code=RUN_FAILED))
         self.create("waits", "true")
         run = self.trigger("waits")
         wait_for(lambda: self.node.execution(run)["hosts"]["success"] == 3, "the other hosts")

@@ -422,7 +422,12 @@ static int cancel_execution(struct invocation *invocation, const char *text)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    code = show_execution_done(invocation, execution, is_terminal(execution) ? "cancelled" : "is being cancelled");
+    const bool has_unknown =
+        member_int(rollout_counts(execution), "unknown", 0) > 0 || member_is(execution, "reason", "host_lost");
+    code = show_execution_done(invocation, execution,
+                               !is_terminal(execution) ? "is being cancelled"
+                               : has_unknown           ? "will be cancelled on each lost host that returns"
+                                                       : "cancelled");
     cJSON_Delete(execution);
     return code;
 }

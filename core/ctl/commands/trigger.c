@@ -250,7 +250,7 @@ static int wait_for_all(struct invocation *invocation, cJSON *runs, const char *
         return code;
     cJSON_ArrayForEach(run, runs) {
         const char *status = member_string(run, "status");
-        if (status == NULL || strcmp(status, "success") != 0)
+        if (status == NULL || strcmp(status, "success") != 0 || rollout_was_missed(run))
             return EXIT_CODE_RUN_FAILED;
     }
     return EXIT_CODE_OK;
@@ -295,6 +295,19 @@ static int show_replay_preview(struct invocation *invocation, const cJSON *answe
     return EXIT_CODE_OK;
 }
 
+/* Frees `answer`. */
+static int follow_replay(struct invocation *invocation, const char *old, cJSON *answer)
+{
+    char id[REFERENCE_SIZE];
+    (void)snprintf(id, sizeof id, "%s", member_string(answer, "id") != NULL ? member_string(answer, "id") : "");
+    const int code = follow_runs(invocation, answer, "started as a replay");
+    if ((code == EXIT_CODE_OK || code == EXIT_CODE_RUN_FAILED) &&
+        arguments_switch(&invocation->arguments, "wait", false) &&
+        arguments_switch(&invocation->arguments, "failed-hosts", false))
+        rollout_warn_of_left_out(invocation, old, id);
+    return code;
+}
+
 static int run_execution_replay(struct invocation *invocation)
 {
     const struct arguments *arguments = &invocation->arguments;
@@ -320,7 +333,7 @@ static int run_execution_replay(struct invocation *invocation)
     if (code != EXIT_CODE_OK)
         return code;
     if (!dry_run)
-        return follow_runs(invocation, answer, "started as a replay");
+        return follow_replay(invocation, id, answer);
     code = show_replay_preview(invocation, answer);
     cJSON_Delete(answer);
     return code;

@@ -11,6 +11,7 @@
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 
@@ -29,6 +30,11 @@ const cJSON *rollout_counts(const cJSON *run)
 {
     const cJSON *counts = cJSON_GetObjectItemCaseSensitive(run, "hosts");
     return cJSON_IsObject(counts) ? counts : NULL;
+}
+
+bool rollout_was_missed(const cJSON *run)
+{
+    return rollout_counts(run) != NULL && member_is(run, "status", "success") && member_string(run, "reason") != NULL;
 }
 
 void rollout_append_counts(const cJSON *counts, struct buffer *out)
@@ -125,6 +131,30 @@ static int append_grid(struct invocation *invocation, const cJSON *grid)
     return EXIT_CODE_OK;
 }
 
+static bool is_job_paused(struct invocation *invocation, const cJSON *run)
+{
+    cJSON *job = NULL;
+    struct buffer path;
+    struct response response = {.status = 0};
+    struct error ignored; /* the job may be deleted */
+    api_path(&path, "jobs", member_string(run, "job_id"), NULL);
+    const struct request request = {.method = "GET", .path = path.data};
+    if (client_call(invocation->client, &request, &response, &ignored) == STATUS_OK)
+        job = cJSON_ParseWithLength(response.body.data, response.body.size);
+    const bool is_paused = show_health(job) != NULL && strcmp(show_health(job), "paused") == 0;
+    cJSON_Delete(job);
+    response_deinit(&response);
+    buffer_deinit(&path);
+    return is_paused;
+}
+
+/* A pause holds the hosts of all other runs. */
+static bool is_asked_for(const cJSON *run)
+{
+    const char *trigger = member_string(run, "trigger");
+    return trigger != NULL && (strcmp(trigger, "manual") == 0 || strcmp(trigger, "replay") == 0);
+}
+
 static void append_advice(struct invocation *invocation, const cJSON *run)
 {
     const cJSON *counts = rollout_counts(run);
@@ -142,7 +172,10 @@ static void append_advice(struct invocation *invocation, const cJSON *run)
     if (is_restored)
         buffer_append_string(out,
                              "The unknown hosts may have run it. Check there before a replay: chronos agent status\n");
-    if (is_paused)
+    if (is_paused && !is_asked_for(run) && is_job_paused(invocation, run))
+        buffer_append_string(out,
+                             "A pause of the job holds the further hosts. To see its end: chronosctl pause list\n");
+    else if (is_paused)
         buffer_appendf(out, "To continue: chronosctl run resume %s\n", id);
     if (has_unknown)
         buffer_appendf(out, "To stop waiting for a lost host: chronosctl run give-up %s HOST\n", id);
@@ -169,30 +202,6 @@ int rollout_describe(struct invocation *invocation, const cJSON *run)
 }
 
 /* --- rollouts that outlast a change of their job --- */
-
-static bool is_job_paused(struct invocation *invocation, const cJSON *run)
-{
-    cJSON *job = NULL;
-    struct buffer path;
-    struct response response = {.status = 0};
-    struct error ignored; /* the job may be deleted */
-    api_path(&path, "jobs", member_string(run, "job_id"), NULL);
-    const struct request request = {.method = "GET", .path = path.data};
-    if (client_call(invocation->client, &request, &response, &ignored) == STATUS_OK)
-        job = cJSON_ParseWithLength(response.body.data, response.body.size);
-    const bool is_paused = show_health(job) != NULL && strcmp(show_health(job), "paused") == 0;
-    cJSON_Delete(job);
-    response_deinit(&response);
-    buffer_deinit(&path);
-    return is_paused;
-}
-
-/* A pause holds the hosts of all other runs. */
-static bool is_asked_for(const cJSON *run)
-{
-    const char *trigger = member_string(run, "trigger");
-    return trigger != NULL && (strcmp(trigger, "manual") == 0 || strcmp(trigger, "replay") == 0);
-}
 
 /* `job` NULL: of all jobs that a pause holds. */
 static void warn_of_runs(struct invocation *invocation, const char *job, const char *status)
@@ -227,6 +236,43 @@ void rollout_warn_of_open(struct invocation *invocation, const cJSON *job)
 void rollout_warn_of_paused(struct invocation *invocation)
 {
     warn_of_runs(invocation, NULL, "running");
+}
+
+/* --- hosts that a replay leaves out --- */
+
+/* Both grids are in the order of the hosts' serials, and the hosts of the replay are among the old ones. */
+static void find_left_out(const cJSON *old, const cJSON *replay, cJSON *names)
+{
+    const cJSON *name, *next = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(replay, "names"), 0);
+    const char *letter = member_string(old, "states");
+    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(old, "names")) {
+        if (letter == NULL || *letter == '\0')
+            return;
+        if (cJSON_Compare(name, next, true))
+            next = next->next;
+        else if (strchr("fuc", *letter) != NULL) /* cJSON accepts NULL; without memory, less is shown */
+            (void)cJSON_AddItemToArray(names, cJSON_Duplicate(name, false));
+        letter++;
+    }
+}
+
+void rollout_warn_of_left_out(struct invocation *invocation, const char *old, const char *replay)
+{
+    cJSON *before = NULL, *after = NULL, *names = cJSON_CreateArray();
+    struct buffer text;
+    buffer_init(&text, OUT_BYTES_MAX);
+    if (names != NULL && host_call(invocation, "GET", "executions", old, "/grid", NULL, &before) == EXIT_CODE_OK &&
+        host_call(invocation, "GET", "executions", replay, "/grid", NULL, &after) == EXIT_CODE_OK) {
+        find_left_out(before, after, names);
+        name_ranges_fold(names, &text);
+    }
+    if (text.size > 0)
+        complain(NULL, "warning: the replay left out %.*s, where the old run did not succeed either", LINE_BYTES_MAX,
+                 text.data);
+    buffer_deinit(&text);
+    cJSON_Delete(names);
+    cJSON_Delete(before);
+    cJSON_Delete(after);
 }
 
 /* --- the wait --- */

@@ -11,6 +11,8 @@
 
 /* The member `hosts` of a run; NULL: the run is no rollout. */
 const cJSON *rollout_counts(const cJSON *run);
+/* It succeeded, but not on each host that it was for. */
+bool rollout_was_missed(const cJSON *run);
 /* "500 hosts: 480 success, 3 failed, 17 pending; paused" */
 void rollout_append_counts(const cJSON *counts, struct buffer *out);
 /* For `run get`: the grid, the largest groups of outputs, and the commands that help next. */
@@ -19,6 +21,8 @@ int rollout_describe(struct invocation *invocation, const cJSON *run);
 void rollout_warn_of_open(struct invocation *invocation, const cJSON *job);
 /* The same after a pause was set, for the jobs that a pause holds. */
 void rollout_warn_of_paused(struct invocation *invocation);
+/* After the end of a replay of failed hosts: names those that failed or were cancelled in `old`, and are not in it. */
+void rollout_warn_of_left_out(struct invocation *invocation, const char *old, const char *replay);
 
 /* Waits for the end of a rollout, or until *signal_caught (may be NULL) is not 0. Shows the counts meanwhile if
  * standard error is a terminal. *ret is the run at that time; free it with cJSON_Delete. */

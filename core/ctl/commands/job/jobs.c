@@ -314,7 +314,9 @@ void append_open_runs(const cJSON *counts, struct buffer *out)
     const int64_t waiting = member_int(counts, "waiting", 0), some = member_int(counts, "with_reason", 0);
     const char *reason = member_string(counts, "reason");
     buffer_appendf(out, "%" PRId64 " running, %" PRId64 " waiting", member_int(counts, "running", 0), waiting);
-    if (reason != NULL && some < waiting)
+    if (member_is(counts, "reason", "waiting") && some >= waiting)
+        buffer_append_string(out, " for earlier runs");
+    else if (reason != NULL && some < waiting)
         buffer_appendf(out, " (%" PRId64 " for %s)", some, reason);
     else if (reason != NULL)
         buffer_appendf(out, " (%s)", reason);
