@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/codec.h"
-#include "scheduler/scheduler_internal.h"
+#include "scheduler/hosts_internal.h"
 
 struct alert *alert_find(const struct watched *watched, uint64_t notifier)
 {
@@ -85,6 +85,13 @@ static int64_t owed_troubles(const struct scheduler *s, const struct rules *noti
     return owed != 0 && notifier_chooses(s, notifier, watched->serial) ? owed : 0;
 }
 
+static int64_t owed_of_hosts(const struct rules *notifier, const struct alert *alert, bool closes)
+{
+    const enum job_event kind = closes ? EVENT_HOSTS_BACK : EVENT_HOSTS_LOST;
+    const bool is_told = !closes && alert != NULL && alert->given_up.event == EVENT_NONE;
+    return !is_told && notifier_tells_of_hosts(notifier, kind) ? INT64_C(1) << kind : 0;
+}
+
 /* The same message is tried once an hour; another one, or one of an edited notifier, at once. */
 static int64_t retry_at(const struct scheduler *s, const struct rules *notifier, const struct alert *alert,
                         int64_t events)
@@ -100,12 +107,13 @@ static void compare(struct scheduler *s, const struct rules *notifier, struct wa
 {
     const struct job *job = scheduler_job(s, watched->serial);
     const struct alert *alert = alert_find(watched, notifier->job->serial);
-    const bool closes = job == NULL || watched->troubles == 0;
+    const bool closes = (job == NULL && watched->serial != 0) || watched->troubles == 0;
     if ((closes && alert == NULL) || (alert != NULL && alert->is_sending) || notifier_has_events(s, notifier, watched))
         return;
-    int64_t events = closes ? notifier_events(&notifier->given) & INT64_C(1)
-                                                                      << (job == NULL ? EVENT_DELETED : EVENT_RECOVERED)
-                            : owed_troubles(s, notifier, watched, job, alert);
+    const int64_t closing = INT64_C(1) << (job == NULL ? EVENT_DELETED : EVENT_RECOVERED);
+    const int64_t events = watched->serial == 0 ? owed_of_hosts(notifier, alert, closes)
+                           : closes             ? notifier_events(&notifier->given) & closing
+                                                : owed_troubles(s, notifier, watched, job, alert);
     if (events == 0 && !closes)
         return;
     int64_t due_ms = retry_at(s, notifier, alert, events);

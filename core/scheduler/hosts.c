@@ -104,6 +104,18 @@ static bool keep_host(void *arg, const struct host_row *row)
     return true;
 }
 
+/* Lost hosts are the trouble of the job 0, so that notifiers owe messages about them as about a job. */
+static void follow_census(struct scheduler *s, const struct host_census *census)
+{
+    const int64_t troubles = census->told_ms != 0 ? 1 << EVENT_HOSTS_LOST : 0;
+    struct watched *watched = troubles != 0 ? must_have(watched_need(s, 0)) : watched_find(s, 0);
+    census_put(s->fleet, census);
+    if (watched == NULL || watched->troubles == troubles)
+        return;
+    watched->troubles = troubles;
+    watched_changed(s, watched);
+}
+
 void fleet_change(struct scheduler *s, const struct state_change *change)
 {
     struct rollout_row rollout = {.due_ms = 0};
@@ -115,7 +127,7 @@ void fleet_change(struct scheduler *s, const struct state_change *change)
         rollout_put(s->fleet, &change->execution, &rollout);
     } else if (change->kind == CHANGE_CENSUS) {
         must_be(host_census_decode(change->row, &census, &err));
-        census_put(s->fleet, &census);
+        follow_census(s, &census);
     } else if (change->row.size > 0) {
         must_be(host_row_decode(change->host, change->row, &host, &err));
         (void)keep_host(s->fleet, &host); /* always true */
@@ -132,7 +144,7 @@ enum status fleet_load(struct scheduler *s, struct state_view *view, struct erro
     enum status status = state_get_census(view, &census, err);
     if (status)
         return status;
-    census_put(s->fleet, &census);
+    follow_census(s, &census);
     status = state_walk_hosts(view, 0, keep_host, s->fleet, err);
     while (!status && (status = state_next_due_rollout(view, &execution, &rollout, err)) == STATUS_OK)
         rollout_put(s->fleet, &execution, &rollout);

@@ -18,6 +18,9 @@ struct fleet {
     bool is_losing;                 /* a command about lost hosts is in flight */
 };
 
+/* notify.c; `kind` is HOSTS_LOST or HOSTS_BACK. */
+bool notifier_tells_of_hosts(const struct rules *notifier, enum job_event kind);
+
 /* rollouts.c */
 void rollout_put(struct fleet *fleet, const struct id *execution, const struct rollout_row *row);
 void census_put(struct fleet *fleet, const struct host_census *census);

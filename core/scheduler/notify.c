@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/codec.h"
-#include "scheduler/scheduler_internal.h"
+#include "scheduler/hosts_internal.h"
 
 /* Of the temporary job of `chronosctl host run`, whose user sees the result anyway. */
 #define HOST_RUN_TAG "chronosctl=host-run"
@@ -27,6 +27,12 @@ bool notifier_chooses(const struct scheduler *s, const struct rules *notifier, u
            s->config.selects(s->config.arg, serial, (struct bytes){NULL, 0}, notifier->given.tells_of);
 }
 
+bool notifier_tells_of_hosts(const struct rules *notifier, enum job_event kind)
+{
+    return notifier->given.tells_of.size == 0 &&
+           (notifier->given.tells >> (kind == EVENT_HOSTS_LOST ? EVENT_FAILED : EVENT_RECOVERED) & 1) != 0;
+}
+
 /* Events that waited behind a message that was given up are outdated: the notifier owes the present state instead. */
 static bool wants(struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
 {
@@ -35,11 +41,10 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
     if (!notifier->job->enabled || texts_have(event->told, notifier->name) ||
         (alert != NULL && (int64_t)load_be64(event->key.bytes) < alert->given_up.index))
         return false;
-    if (event->serial == 0) /* about hosts */
-        return notifier->given.tells_of.size == 0 &&
-               (notifier->given.tells >> (event->kind == EVENT_HOSTS_LOST ? EVENT_FAILED : EVENT_RECOVERED) & 1) != 0;
     if (event->notifier != 0)
         return event->notifier == notifier->job->serial;
+    if (event->serial == 0)
+        return notifier_tells_of_hosts(notifier, event->kind);
     return (notifier->given.tells >> event->kind & 1) != 0 &&
            (!event->is_repeat || notifier->given.tells_repeats != 0) &&
            !job_is_paused(s, event->serial, event->at_ms, &ignored) && notifier_chooses(s, notifier, event->serial);

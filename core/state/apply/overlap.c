@@ -306,16 +306,44 @@ static enum status begin_at_once(struct apply *a, const struct job_spec *spec, s
     return begin_started(a, run, NULL);
 }
 
+/* Policy `replace`: a round that waits for the locks of an older one reaches no host, so it replaces that as a whole.
+ */
+static enum status replace_rounds(struct apply *a, uint64_t serial, struct job_marks *marks)
+{
+    struct lane lane = whole_job(marks);
+    uint32_t count = 0;
+    enum status status = list_open_runs(a, serial, &count);
+    lane.waiting_run = (struct id){{0}};
+    for (uint32_t i = 0; i < count && !status; i++) {
+        struct open_run other;
+        status = need_open(a, &a->state->open_runs[i].execution, &other);
+        if (status || !other.extras.on_hosts || other.cancel != REASON_NONE || other.trigger == TRIGGER_CATCHUP ||
+            other.trigger == TRIGGER_BACKFILL || run_keeps_turn(&other))
+            continue;
+        if (!rollout_has_begun(&other)) {
+            lane.waiting_run = other.execution;
+            continue;
+        }
+        other.cancel = REASON_REPLACED;
+        status = save_open(a, &other);
+        if (!status)
+            status = rollout_halt(a, &other.execution, REASON_REPLACED, true);
+    }
+    return status ? status : supersede(a, marks, &lane);
+}
+
 /* A round on all hosts is never skipped for a round that runs, because the policy counts for each host. But a round
  * that waits for locks has no hosts yet, so behind it the policy counts for the job. *ret NONE: it is not skipped. */
-static enum status judge_round(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+static enum status judge_round(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                const struct open_run *run, bool force, enum reason *ret)
 {
     uint32_t count = 0, locked_out = 0;
     *ret = marks->active >= JOB_CONCURRENT_MAX + JOB_WAITING_MAX ? REASON_QUEUE_FULL : REASON_NONE;
     if (force || spec->rules.locks.size == 0 || run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL ||
-        run_keeps_turn(run) || (spec->concurrency != CONCURRENCY_FORBID && spec->concurrency != CONCURRENCY_QUEUE))
+        run_keeps_turn(run))
         return STATUS_OK;
+    if (spec->concurrency != CONCURRENCY_FORBID && spec->concurrency != CONCURRENCY_QUEUE)
+        return spec->concurrency == CONCURRENCY_REPLACE ? replace_rounds(a, spec->serial, marks) : STATUS_OK;
     enum status status = list_open_runs(a, spec->serial, &count);
     bool has_holder = false;
     for (uint32_t i = 0; i < count && !status; i++) {

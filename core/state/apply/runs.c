@@ -406,9 +406,13 @@ static enum status cancel_one(struct apply *a, const struct cancel_run *item)
         return cancel(a, &run, item->reason);
     if (status == STATUS_NOT_FOUND)
         status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(item->execution), &row);
-    if (status && status != STATUS_NOT_FOUND)
+    const bool has_ended = status == STATUS_OK;
+    if (has_ended)
+        status = a->is_level_3 && item->reason == REASON_USER ? rollout_cancel_unknown(a, &item->execution)
+                                                              : STATUS_NOT_FOUND;
+    if (status != STATUS_NOT_FOUND)
         return status;
-    apply_void_item(a, status == STATUS_OK ? STATUS_CONFLICT : STATUS_NOT_FOUND);
+    apply_void_item(a, has_ended ? STATUS_CONFLICT : STATUS_NOT_FOUND);
     return STATUS_OK;
 }
 

@@ -16,15 +16,16 @@ static bool has_format(struct bytes row)
 static enum status check_fleet(struct bytes key, struct bytes row, struct error *err)
 {
     static const uint8_t sizes[FLEET_KIND_END] = {
-        [FLEET_CENSUS] = 1,       [FLEET_KEY] = 33,  [FLEET_TOKEN] = 33, [FLEET_CLUSTER_KEY] = 1,
-        [FLEET_JOB] = 9,          [FLEET_LANE] = 29, [FLEET_VISIT] = 13, [FLEET_SELECTING] = 25,
-        [FLEET_WANTS_PLACE] = 25, [FLEET_DUE] = 17,  [FLEET_ROUND] = 17, [FLEET_SINGLE] = 21};
+        [FLEET_CENSUS] = 1, [FLEET_KEY] = 33,    [FLEET_TOKEN] = 33,     [FLEET_CLUSTER_KEY] = 1,  [FLEET_JOB] = 9,
+        [FLEET_LANE] = 29,  [FLEET_VISIT] = 13,  [FLEET_SELECTING] = 25, [FLEET_WANTS_PLACE] = 25, [FLEET_DUE] = 17,
+        [FLEET_ROUND] = 17, [FLEET_SINGLE] = 21, [FLEET_HEALTH] = 13};
     const uint8_t kind = key.size > 0 ? *(const uint8_t *)key.data : 0;
     union {
         struct host_census census;
         struct host_token token;
         struct cluster_key_row key;
         struct fleet_job job;
+        struct host_health health;
         uint32_t number;
     } read;
     if (kind == FLEET_ADDRESSES)
@@ -42,6 +43,8 @@ static enum status check_fleet(struct bytes key, struct bytes row, struct error 
         return cluster_key_row_decode(row, &read.key, err);
     case FLEET_JOB:
         return fleet_job_decode(row, &read.job, err);
+    case FLEET_HEALTH:
+        return host_health_decode(row, &read.health, err);
     case FLEET_VISIT:
         return expect(row.size == VISIT_ROW_SIZE && has_format(row), err);
     default:
@@ -117,6 +120,12 @@ static bool index_needs(struct bytes key, struct bytes row, enum state_table *re
     if (*at == FLEET_NAME || *at == FLEET_KEY) {
         *ret_table = STATE_HOSTS;
         *ret_key = host_key(load_le32((const uint8_t *)row.data + 1));
+        return true;
+    }
+    if (*at == FLEET_HEALTH) {
+        *ret_table = STATE_SCHED;
+        ret_key->size = 0;
+        key_add_bytes(ret_key, at + 1, SERIAL_KEY_SIZE);
         return true;
     }
     if (*at < FLEET_LANE || *at == FLEET_VISIT)

@@ -30,6 +30,7 @@ struct host_presence {
     int64_t session;
     struct id incarnation;
     char address[NODE_ADDRESS_MAX + 1];
+    int64_t grace_ms;        /* that the node puts into assignments */
     struct host_facts facts; /* UP and FACTS; a list that is too long or damaged is left out */
     int64_t sent_until_ms;   /* AWAY: a stamp; the link has sent no attempt that was assigned later */
 };

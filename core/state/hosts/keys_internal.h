@@ -21,6 +21,7 @@ enum fleet_kind {
     FLEET_DUE,         /* run: its rollout has a due_ms */
     FLEET_ROUND,       /* run: its rollout has `all` */
     FLEET_SINGLE,      /* host, run: its rollout has this one host */
+    FLEET_HEALTH,      /* job, host: struct host_health */
     FLEET_KIND_END
 };
 enum lane_entry { LANE_COMING, LANE_WAITING, LANE_ADMITTED, LANE_UNKNOWN };
@@ -67,6 +68,16 @@ struct fleet_job {
 };
 void fleet_job_encode(const struct fleet_job *job, struct buffer *out);
 must_use enum status fleet_job_decode(struct bytes row, struct fleet_job *ret, struct error *err);
+
+/* What a job with `all` last did on a host. Times are due times; 0: none. */
+struct host_health {
+    unsigned status; /* of the newest host run that had an attempt; PENDING: none */
+    int64_t ran_ms;
+    int64_t missed_ms; /* the newest run that the host missed; it counts while it is later than ran_ms */
+    enum reason missed_for;
+};
+void host_health_encode(const struct host_health *health, struct buffer *out);
+must_use enum status host_health_decode(struct bytes row, struct host_health *ret, struct error *err);
 
 void output_group_encode(const struct output_group *group, struct buffer *out);
 must_use enum status output_group_decode(struct bytes row, struct output_group *ret, struct error *err);

@@ -54,6 +54,8 @@ static const struct member_field rollout_fields[] = {
     ID(48, rollout_row, failed_of),
     ID(49, rollout_row, suspects_of),
     INT(50, rollout_row, is_held),
+    INT(51, rollout_row, scheduled_ms),
+    INT(52, rollout_row, round_flags),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {
@@ -208,6 +210,17 @@ int64_t rollout_failed(const struct rollout_row *row)
            row->counts[HOST_STATUS_UNKNOWN];
 }
 
+uint64_t rollout_history_bytes(const struct rollout_row *row)
+{
+    enum { ROW_BYTES = 128, FAILURE_BYTES = 256 }; /* estimates; the row of a failure has an error */
+    if (!row->has_ended || row->is_deleted)
+        return 0;
+    if (row->packing == PACKING_DONE)
+        return (uint64_t)row->kept_bytes + (uint64_t)row->kept_rows * FAILURE_BYTES;
+    return (uint64_t)row->group_bytes + (uint64_t)(row->groups + rollout_total(row)) * ROW_BYTES +
+           (uint64_t)rollout_failed(row) * (FAILURE_BYTES - ROW_BYTES);
+}
+
 static bool is_reason(int64_t number)
 {
     return number >= 0 && number < REASON_COUNT;
@@ -242,6 +255,26 @@ enum status fleet_job_decode(struct bytes row, struct fleet_job *ret, struct err
     if (!status)
         *ret = read;
     return status;
+}
+
+void host_health_encode(const struct host_health *health, struct buffer *out)
+{
+    put_u8(out, ROW_FORMAT);
+    put_u8(out, (uint8_t)health->status);
+    put_i64(out, health->ran_ms);
+    put_u8(out, (uint8_t)health->missed_for);
+    put_i64(out, health->missed_ms);
+}
+
+enum status host_health_decode(struct bytes row, struct host_health *ret, struct error *err)
+{
+    struct reader r = reader_of(row.data, row.size);
+    enum status status = row_open(&r, "fleet", err);
+    ret->status = take_enum(&r, HOST_STATUS_COUNT);
+    ret->ran_ms = take_i64(&r);
+    ret->missed_for = (enum reason)take_enum(&r, REASON_COUNT);
+    ret->missed_ms = take_i64(&r);
+    return status ? status : row_close(&r, "fleet", err);
 }
 
 void output_group_encode(const struct output_group *group, struct buffer *out)

@@ -107,12 +107,14 @@ struct rollout_row {
     int64_t wants_place, started_ms;
     int64_t packing, kept_rows, kept_bytes; /* enum rollout_packing; what it has left so far */
     int64_t is_deleted, has_failed;         /* has_failed: the ordinary run ended without a success */
+    int64_t scheduled_ms, round_flags;      /* of the ordinary run, once it has begun */
     struct id failed_of;   /* it goes only to the hosts that failed in this run, or that its stop left out */
     struct id suspects_of; /* the hosts that failed in this run go first */
 };
 enum rollout_packing { PACKING_NONE, PACKING_HOSTS, PACKING_GROUPS, PACKING_DONE };
 int64_t rollout_total(const struct rollout_row *row);
-int64_t rollout_failed(const struct rollout_row *row); /* with the unknown ones */
+int64_t rollout_failed(const struct rollout_row *row);         /* with the unknown ones */
+uint64_t rollout_history_bytes(const struct rollout_row *row); /* what it adds to `executions_bytes` */
 void rollout_row_encode(const struct rollout_row *row, struct buffer *out);
 must_use enum status rollout_row_decode(struct bytes row, struct rollout_row *ret, struct error *err);
 

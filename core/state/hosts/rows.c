@@ -31,6 +31,7 @@ static const struct member_field host_fields[] = {
     TEXTS(25, host_row, facts.users),
     INT(26, host_row, is_away),
     INT(27, host_row, sent_until_ms),
+    INT(28, host_row, grace_ms),
 };
 static const struct member_field token_fields[] = {
     STRING(1, host_token, name),     ID(2, host_token, digest),        TEXTS(3, host_token, names),
@@ -56,10 +57,9 @@ static const struct member_field key_fields[] = {
     INT(14, cluster_key_row, rotated_ms),
 };
 static const struct member_field census_fields[] = {
-    INT(1, host_census, newest),   INT(2, host_census, hosts),     INT(3, host_census, lost),
-    INT(4, host_census, draining), INT(5, host_census, paused),    INT(6, host_census, open_runs),
-    INT(7, host_census, visit_ms), INT(8, host_census, survey_ms), INT(9, host_census, told_ms),
-    INT(10, host_census, turn),
+    INT(1, host_census, newest),    INT(2, host_census, hosts),    INT(3, host_census, lost),
+    INT(6, host_census, open_runs), INT(7, host_census, visit_ms), INT(8, host_census, survey_ms),
+    INT(9, host_census, told_ms),   INT(10, host_census, turn),
 };
 
 void host_row_encode(const struct host_row *row, struct buffer *out)

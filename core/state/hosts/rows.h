@@ -41,7 +41,8 @@ struct host_row {
     struct id incarnation;              /* digest of the agent's journal id and boot id */
     char address[NODE_ADDRESS_MAX + 1]; /* from which the agent came */
     struct host_facts facts;
-    int64_t is_away; /* 1: that link has ended. The host gets no new runs, and keeps its others until it is lost */
+    int64_t grace_ms; /* between a cancel and the forced end, in the assignments of that node */
+    int64_t is_away;  /* 1: that link has ended. The host gets no new runs, and keeps its others until it is lost */
     int64_t sent_until_ms; /* a stamp; with is_away, no node has sent an attempt that was assigned later */
 };
 void host_row_encode(const struct host_row *row, struct buffer *out);
@@ -84,10 +85,10 @@ struct cluster_key_row {
 void cluster_key_row_encode(const struct cluster_key_row *row, struct buffer *out);
 must_use enum status cluster_key_row_decode(struct bytes row, struct cluster_key_row *ret, struct error *err);
 
-/* Counts over all hosts. A host can be in several of them. */
+/* Counts over all hosts. */
 struct host_census {
     int64_t newest; /* serial */
-    int64_t hosts, lost, draining, paused;
+    int64_t hosts, lost;
     int64_t open_runs; /* host runs that have not ended, with the unknown ones */
     /* For apply and the scheduler; stamps, 0: never. */
     int64_t visit_ms;  /* since when host runs must be compared with their hosts */

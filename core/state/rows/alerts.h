@@ -1,6 +1,6 @@
 /* Table `alerts`, key = serial of a notifier, serial of a job (feature level 3): what the notifier has delivered about
  * the job. No row: the receiver assumes that the job is healthy. The leader compares the row with the job's troubles
- * (health.h), and the notifier owes the difference. */
+ * (health.h), and the notifier owes the difference. The job 0 stands for the lost hosts. */
 #ifndef CHRONOS_STATE_ROWS_ALERTS_H
 #define CHRONOS_STATE_ROWS_ALERTS_H
 

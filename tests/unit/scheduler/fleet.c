@@ -271,7 +271,8 @@ static struct host_presence presence_of(const struct world *w, uint32_t host, en
 
 enum status world_presence(struct world *w, uint32_t host, enum presence_kind kind)
 {
-    const struct host_presence item = presence_of(w, host, kind);
+    struct host_presence item = presence_of(w, host, kind);
+    item.grace_ms = w->grace_ms;
     struct buffer command = command_buffer();
     host_presence_encode(&item, 1, &command);
     return world_apply(w, &command).status;

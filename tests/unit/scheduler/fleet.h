@@ -34,6 +34,7 @@ struct world {
     uint32_t sent_count, host_count, hosts_max, round_count, entries;
     struct round rounds[ROUNDS_MAX];
     uint64_t session, links;
+    int64_t grace_ms;      /* of the next links */
     uint32_t lost_percent; /* of the leader's commands */
     uint64_t row_bytes;    /* at the newest check */
     bool is_too_large_to_check;

@@ -343,6 +343,23 @@ static void an_unknown_run_keeps_its_place_and_locks(void **state)
     assert_member(w, &run, "error", "2 of 6 hosts failed: web-1, web-6");
 }
 
+static void an_unknown_run_has_its_own_grace_and_can_be_cancelled(void **state)
+{
+    struct world *w = *state;
+    w->grace_ms = 10 * MINUTE;
+    set_presence(w, 1, PRESENCE_UP);
+    const struct id run = world_trigger(w, world_create(w, host_job("a", "web-1", true)), NULL);
+    set_presence(w, 1, PRESENCE_LOST);
+    assert_ended(w->f, &run, RUN_FAILED, "");
+    assert_int_equal(host_run_of(w, &run, 1).timer_ms, host_run_of(w, &run, 1).latest_start_ms + HOUR + 10 * MINUTE);
+    world_cancel(w, &run);
+    set_presence(w, 1, PRESENCE_UP);
+    assert_int_equal(host_run_of(w, &run, 1).cancel, REASON_USER);
+    end_on(w, 1, RUN_CANCELLED);
+    assert_ended(w->f, &run, RUN_CANCELLED, "user");
+    assert_int_equal(cancel(w->f, &run, REASON_USER).status, STATUS_CONFLICT);
+}
+
 static void a_movable_run_leaves_a_dead_node(void **state)
 {
     struct world *w = *state;
@@ -412,25 +429,66 @@ static void deletion_and_restore_end_a_round(void **state)
     assert_true(census_of(w).open_runs == 0 && census_of(w).lost == 6);
 }
 
-static void hosts_that_are_lost_together_are_one_message(void **state)
+static uint64_t create_notifier(struct world *w)
 {
-    struct world *w = *state;
     struct job_spec spec = host_job(NOTIFIER_PREFIX "ops", "", false);
     spec.rules = (struct job_rules){.tells = 1 << EVENT_FAILED | 1 << EVENT_RECOVERED};
     spec.concurrency = CONCURRENCY_ALLOW;
-    const uint64_t notifier = world_create(w, spec);
+    return world_create(w, spec);
+}
+
+/* The one open message has this text, and ends so. */
+static void end_message(struct world *w, uint64_t notifier, const char *expected, enum run_status outcome)
+{
+    struct buffer assigned = command_buffer(), command = command_buffer();
+    const struct job_marks marks = marks_of(w->f, notifier);
+    cJSON *json = text_of(w->f, &marks.newest);
+    char *text = cJSON_PrintUnformatted(json);
+    assert_int_equal(marks.active, 1);
+    assert_non_null(strstr(text, expected));
+    free(text);
+    cJSON_Delete(json);
+    assign_encode(&(struct placement_node){.name = "n1", .session = w->session}, 1,
+                  &(struct assignment){.execution = marks.newest}, 1, &assigned);
+    assert_int_equal(world_apply(w, &assigned).status, STATUS_OK);
+    struct run_report report = report_of(w->f, &marks.newest, REPORT_FINISHED);
+    report.outcome = outcome;
+    report_encode(&report, 1, &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    world_pass(w, 0);
+    assert_int_equal(marks_of(w->f, notifier).active, 0);
+}
+
+static void hosts_that_are_lost_together_are_one_message(void **state)
+{
+    struct world *w = *state;
+    const uint64_t notifier = create_notifier(w);
     for (int kind = PRESENCE_LOST; kind >= PRESENCE_UP; kind--) {
         for (uint32_t host = 1; host <= 2; host++)
             set_presence(w, host, (enum presence_kind)kind);
         world_pass(w, HOSTS_LOST_TOGETHER_MS);
-        const struct job_marks marks = marks_of(w->f, notifier);
-        cJSON *json = text_of(w->f, &marks.newest);
-        char *text = cJSON_PrintUnformatted(json);
-        assert_int_equal(marks.active, kind == PRESENCE_LOST ? 1 : 2);
-        assert_non_null(strstr(text, kind == PRESENCE_LOST ? "2 of 6 hosts were lost: web-1, web-2" : "hosts_back"));
-        free(text);
-        cJSON_Delete(json);
+        end_message(w, notifier, kind == PRESENCE_LOST ? "2 of 6 hosts were lost: web-1, web-2" : "hosts_back",
+                    RUN_SUCCESS);
     }
+    assert_int_equal(count_rows(w->f, STATE_ALERTS), 0);
+}
+
+static void messages_about_hosts_are_made_good(void **state)
+{
+    struct world *w = *state;
+    set_presence(w, 1, PRESENCE_LOST);
+    world_pass(w, MINUTE);
+    const uint64_t notifier = create_notifier(w);
+    for (int is_back = 0; is_back < 2; is_back++) {
+        const char *text = is_back ? "hosts_back" : "1 of 6 hosts was lost: web-1";
+        world_pass(w, MINUTE);
+        end_message(w, notifier, text, RUN_FAILED);
+        world_elect(w);
+        world_pass(w, ALERT_RETRY_MS);
+        end_message(w, notifier, text, RUN_SUCCESS);
+        set_presence(w, 1, PRESENCE_UP);
+    }
+    assert_int_equal(count_rows(w->f, STATE_ALERTS), 0);
 }
 
 /* CHRONOS_TEST_HOSTS sets the number of hosts, at least 601. */
@@ -455,7 +513,7 @@ static void old_rounds_shrink_and_expire(void **state)
     print_message("%u entries; %llu bytes of rows\n", (unsigned)w->entries, (unsigned long long)w->row_bytes);
     world_pass(w, INT64_C(74) * HOUR);
     assert_int_equal(count_rows(w->f, STATE_HOST_RUNS) + count_rows(w->f, STATE_ROLLOUTS), 0);
-    assert_int_equal(count_rows(w->f, STATE_FLEET), 2 * hosts + 1);
+    assert_int_equal(count_rows(w->f, STATE_FLEET), 3 * hosts + 1);
     world_free(w);
 }
 
@@ -492,6 +550,24 @@ static void rounds_do_not_pile_up_behind_their_own_lock(void **state)
     const struct job_marks marks = marks_of(w->f, job);
     assert_int_equal(marks.active, 2);
     assert_ended(w->f, &marks.newest, RUN_SKIPPED, "overlap");
+}
+
+static void a_round_replaces_the_holder_of_its_lock(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    spec.concurrency = CONCURRENCY_REPLACE;
+    spec.rules.locks = TEXTS("l");
+    const uint64_t job = world_create(w, spec);
+    const struct id first = world_trigger(w, job, NULL);
+    const struct id second = world_trigger(w, job, NULL);
+    const struct id third = world_trigger(w, job, NULL);
+    assert_ended(w->f, &second, RUN_SKIPPED, "superseded");
+    assert_true(w->sent[sent_to(w, 1)].is_cancelled);
+    assert_int_equal(world_report(w, 0, 6, REPORT_FINISHED, RUN_CANCELLED, ""), STATUS_OK);
+    world_finish_all(w, RUN_SUCCESS);
+    assert_ended(w->f, &first, RUN_CANCELLED, "replaced");
+    assert_ended(w->f, &third, RUN_SUCCESS, "");
 }
 
 static void runs_do_not_pile_up_behind_an_unknown_one(void **state)
@@ -536,6 +612,32 @@ static void edit(struct world *w, uint64_t job, uint32_t version, struct job_spe
         &command);
     assert_int_equal(world_apply(w, &command).status, STATUS_OK);
     world_pass(w, 0);
+}
+
+static void a_replay_has_the_timeout_of_its_version(void **state)
+{
+    static const char document[] = "{\"name\":\"a\",\"timeout\":\"3h\"}";
+    struct world *w = *state;
+    struct buffer put = command_buffer(), replay = command_buffer();
+    struct job_spec spec = host_job("a", "web-1", false);
+    const uint64_t job = world_create(w, spec);
+    const struct id run = fixture_id(w->f);
+    spec.id = w->jobs[job].id;
+    job_put_encode(
+        &(struct job_put){
+            .id = spec.id, .expected_version = 1, .spec = spec, .document = {document, sizeof document - 1}},
+        &put);
+    assert_int_equal(world_apply(w, &put).status, STATUS_OK);
+    edit(w, job, 2, spec);
+    trigger_run_encode(&(struct trigger_run){.job = spec.id, .execution = run}, &replay);
+    trigger_cause_encode(
+        &(struct trigger_cause){
+            .trigger = TRIGGER_REPLAY, .scheduled_ms = w->f->now_ms, .job_version = 2, .executor = "shell"},
+        &replay);
+    assert_int_equal(world_apply(w, &replay).status, STATUS_OK);
+    world_pass(w, 0);
+    assert_int_equal(host_run_of(w, &run, 1).timer_ms,
+                     host_run_of(w, &run, 1).latest_start_ms + 3 * HOUR + HOST_GRACE_MS);
 }
 
 static void edits_leave_an_open_round_as_it_is(void **state)
@@ -653,7 +755,7 @@ static uint64_t history_bytes(struct world *w)
     return bytes;
 }
 
-static void old_rounds_count_for_the_size_of_the_history(void **state)
+static void rounds_count_for_the_size_of_the_history(void **state)
 {
     struct world *w = *state;
     char output[2048] = "";
@@ -663,9 +765,8 @@ static void old_rounds_count_for_the_size_of_the_history(void **state)
         (void)world_trigger(w, job, NULL);
         assert_int_equal(world_report(w, 0, 6, REPORT_FINISHED, RUN_FAILED, output), STATUS_OK);
     }
-    const uint64_t before = history_bytes(w);
     world_pass(w, 0);
-    assert_true(history_bytes(w) >= before + 6 * sizeof output);
+    assert_true(history_bytes(w) >= (ROLLOUT_ROUNDS_KEPT + 1) * 6 * (sizeof output + 256));
     world_check(w);
     world_pass(w, INT64_C(74) * HOUR);
     assert_int_equal(history_bytes(w), 0);
@@ -745,6 +846,75 @@ static void a_newer_round_hides_only_failures_that_it_has_repeated(void **state)
     }
     end_on(w, 2, RUN_SUCCESS);
     assert_int_equal(troubles_of(w, job), 0);
+}
+
+static void drain(struct world *w, uint32_t host, bool is_draining)
+{
+    assert_int_equal(
+        world_edit_host(w, (struct host_edit){.host = host, .changes = HOST_SETS_DRAINING, .is_draining = is_draining}),
+        STATUS_OK);
+}
+
+static int64_t troubles_after_success(struct world *w, uint64_t job)
+{
+    const struct id run = world_trigger(w, job, NULL);
+    world_finish_all(w, RUN_SUCCESS);
+    assert_ended(w->f, &run, RUN_SUCCESS, "");
+    return troubles_of(w, job);
+}
+
+static void a_job_fails_until_its_failed_hosts_succeed_or_leave(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    const uint64_t job = world_create(w, spec);
+    (void)world_trigger(w, job, NULL);
+    world_finish_all(w, RUN_FAILED);
+    for (uint32_t host = 1; host <= 3; host++)
+        drain(w, host, true);
+    assert_int_equal(troubles_after_success(w, job), TROUBLE_FAILED);
+    drain(w, 1, false);
+    assert_int_equal(troubles_after_success(w, job), TROUBLE_FAILED);
+    assert_int_equal(world_edit_host(w, (struct host_edit){.host = 2, .changes = HOST_REMOVES}), STATUS_OK);
+    assert_int_equal(troubles_after_success(w, job), TROUBLE_FAILED);
+    assert_int_equal(marks_of(w->f, job).failures, 1);
+    spec.rules.hosts = TEXTS("web-1\0web-4");
+    edit(w, job, 1, spec);
+    assert_int_equal(troubles_after_success(w, job), 0);
+    assert_int_equal(marks_of(w->f, job).failures, 0);
+}
+
+static void an_overlapped_round_brings_the_recovery(void **state)
+{
+    struct world *w = *state;
+    const uint64_t job = world_create(w, host_job("a", "*", true));
+    (void)world_trigger(w, job, NULL);
+    world_finish_all(w, RUN_FAILED);
+    for (int round = 0; round < 2; round++) {
+        world_pass(w, SECOND);
+        (void)world_trigger(w, job, NULL);
+        for (uint32_t host = 2; host <= 6; host++)
+            end_on(w, host, RUN_SUCCESS);
+    }
+    assert_int_equal(marks_of(w->f, job).last_status, RUN_SUCCESS);
+    assert_int_equal(troubles_of(w, job), TROUBLE_FAILED);
+    end_on(w, 1, RUN_SUCCESS);
+    assert_int_equal(troubles_of(w, job), 0);
+}
+
+static void a_drain_does_not_make_up_for_a_missed_run(void **state)
+{
+    struct world *w = *state;
+    const uint64_t job = world_create(w, host_job("a", "*", true));
+    set_presence(w, 1, PRESENCE_LOST);
+    (void)world_trigger(w, job, NULL);
+    world_finish_all(w, RUN_SUCCESS);
+    world_pass(w, HOUR);
+    drain(w, 1, true);
+    assert_int_equal(troubles_after_success(w, job), TROUBLE_MISSED);
+    drain(w, 1, false);
+    set_presence(w, 1, PRESENCE_UP);
+    assert_int_equal(troubles_after_success(w, job), 0);
 }
 
 static void a_cancelled_run_does_not_fail_by_silence(void **state)
@@ -1059,7 +1229,7 @@ static void outputs_have_limits(struct world *w)
     for (int i = 0; i < ROLLOUT_ROUNDS_KEPT; i++)
         (void)world_trigger(w, job, &(struct id){{1}}); /* on no host */
     const struct rollout_row row = rollout_of(w, &run);
-    assert_int_equal(count_rows(w->f, STATE_HOST_RUNS), ROLLOUT_FAILURES_KEPT);
+    assert_int_equal(count_rows(w->f, STATE_HOST_RUNS), HOSTS_MAX);
     assert_in_range(row.kept_bytes, ROLLOUT_OUTPUT_BYTES_KEPT - 1024, ROLLOUT_OUTPUT_BYTES_KEPT);
     assert_int_equal(host_run_of(w, &run, HOSTS_MAX).outcome, RUN_FAILED);
 }
@@ -1249,7 +1419,7 @@ int main(void)
         CASE(a_drained_host_does_no_work),
         CASE(a_pause_holds_further_hosts_and_retries),
         CASE(a_quarantine_stops_a_round),
-        CASE(old_rounds_count_for_the_size_of_the_history),
+        CASE(rounds_count_for_the_size_of_the_history),
         CASE(a_paused_rollout_makes_later_ones_miss_its_hosts),
         CASE(a_name_that_is_no_host_misses_the_run),
         CASE(a_newer_round_hides_only_failures_that_it_has_repeated),
@@ -1260,6 +1430,13 @@ int main(void)
         CASE(a_catch_up_gives_each_time_to_each_host),
         CASE(max_runs_counts_rounds),
         CASE(max_running_counts_rounds),
+        CASE(a_job_fails_until_its_failed_hosts_succeed_or_leave),
+        CASE(an_overlapped_round_brings_the_recovery),
+        CASE(a_drain_does_not_make_up_for_a_missed_run),
+        CASE(an_unknown_run_has_its_own_grace_and_can_be_cancelled),
+        CASE(a_round_replaces_the_holder_of_its_lock),
+        CASE(a_replay_has_the_timeout_of_its_version),
+        CASE(messages_about_hosts_are_made_good),
         CASE(sizes_have_limits),
         CASE(an_ended_token_makes_space),
         CASE(waits_have_limits),

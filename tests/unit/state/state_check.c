@@ -345,16 +345,15 @@ static enum status check_keys(struct check *c)
     return STATUS_OK;
 }
 
-static uint64_t bytes_of_old_rounds(const struct table_rows *rollouts)
+static uint64_t bytes_of_rollouts(const struct table_rows *rollouts)
 {
     uint64_t bytes = 0;
     for (uint32_t i = 0; i < rollouts->count; i++) {
         struct rollout_row head;
         struct error ignored; /* state_check finds damaged rows */
         if (((const uint8_t *)rollouts->items[i].key.data)[ID_SIZE] == PART_HEAD &&
-            rollout_row_decode(rollouts->items[i].row, &head, &ignored) == STATUS_OK && head.packing == PACKING_DONE &&
-            !head.is_deleted)
-            bytes += (uint64_t)(head.kept_bytes + head.kept_rows * 256);
+            rollout_row_decode(rollouts->items[i].row, &head, &ignored) == STATUS_OK)
+            bytes += rollout_history_bytes(&head);
     }
     return bytes;
 }
@@ -362,7 +361,7 @@ static uint64_t bytes_of_old_rounds(const struct table_rows *rollouts)
 static enum status check_counters(struct check *c, uint64_t bytes)
 {
     const struct table_rows *t = c->tables;
-    bytes += bytes_of_old_rounds(&t[STATE_ROLLOUTS]);
+    bytes += bytes_of_rollouts(&t[STATE_ROLLOUTS]);
     if (meta_number(c, "jobs_count") != t[STATE_JOBS].count || t[STATE_NAMES].count != t[STATE_JOBS].count ||
         t[STATE_SCHED].count != t[STATE_JOBS].count)
         return BROKEN(c, "jobs, names, sched and their counter differ: %u %u %u", (unsigned)t[STATE_JOBS].count,

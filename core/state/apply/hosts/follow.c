@@ -10,10 +10,14 @@ static void set_phase(struct host_run *run, enum host_phase phase, enum reason r
     run->timer_ms = timer_ms;
 }
 
-int64_t host_run_deadline(const struct rollout *r, const struct host_run *run)
+int64_t host_run_deadline(const struct rollout *r, const struct host_run *run, const struct host_row *host)
 {
-    if (r->plan.timeout_ms > 0 && r->plan.timeout_ms < INT64_MAX / 2)
-        return run->latest_start_ms + r->plan.timeout_ms + HOST_GRACE_MS;
+    const int64_t grace_ms =
+        host->grace_ms > HOST_GRACE_MS && host->grace_ms < INT32_MAX ? host->grace_ms : HOST_GRACE_MS;
+    if (r->plan.timeout_ms > 0 && r->plan.timeout_ms < INT64_MAX / 2) {
+        const int64_t deadline_ms = run->latest_start_ms + r->plan.timeout_ms + grace_ms;
+        return deadline_ms > run->timer_ms ? deadline_ms : run->timer_ms;
+    }
     return run->phase != HOST_RUNNING ? r->a->now_ms + INT64_C(3600000) * HOST_UNKNOWN_HOURS : 0;
 }
 
@@ -29,8 +33,8 @@ void host_run_assign(struct rollout *r, struct host_run *run, const struct host_
     run->duration_ms = run->exit_code = run->status_code = -1;
     run->group = 0;
     run->error[0] = run->node[0] = '\0';
-    run->phase = HOST_ASSIGNED;
-    set_phase(run, HOST_ASSIGNED, REASON_NONE, host_run_deadline(r, run));
+    set_phase(run, HOST_ASSIGNED, REASON_NONE, 0);
+    run->timer_ms = host_run_deadline(r, run, host);
 }
 
 void host_run_give_up(const struct rollout *r, struct host_run *run, enum reason reason)
@@ -111,7 +115,7 @@ static enum status follow_sent(struct rollout *r, struct host_run *run, const st
     }
     if (!host->is_up && run->phase != HOST_UNKNOWN) {
         run->phase = HOST_UNKNOWN;
-        set_phase(run, HOST_UNKNOWN, REASON_HOST_LOST, host_run_deadline(r, run));
+        set_phase(run, HOST_UNKNOWN, REASON_HOST_LOST, host_run_deadline(r, run, host));
         name_silent_host(run);
     }
     follow_timer(r, run, host);

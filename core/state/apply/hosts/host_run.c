@@ -135,5 +135,6 @@ enum status write_host_run(struct rollout *r, const struct host_run *before, con
     if (host_status_is_failure(host_run_status(after)))
         rollout_judge_failures(r);
     host_run_encode(after, apply_new_row(r->a));
-    return put_new_row(r->a, STATE_HOST_RUNS, host_run_key(&r->id, host));
+    status = put_new_row(r->a, STATE_HOST_RUNS, host_run_key(&r->id, host));
+    return status ? status : host_health_follow(r, after);
 }

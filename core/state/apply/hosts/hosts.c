@@ -19,8 +19,6 @@ static void count_host(struct host_census *census, const struct host_row *host, 
         return;
     census->hosts += step;
     census->lost += host->is_up ? 0 : step;
-    census->draining += host->is_draining ? step : 0;
-    census->paused += host->facts.is_paused ? step : 0;
     if (host->serial > census->newest)
         census->newest = host->serial;
 }
@@ -202,6 +200,7 @@ static void take_presence(const struct apply *a, const struct host_presence *ite
     host->sent_until_ms = a->now_ms; /* by earlier links */
     host->link = item->link;
     host->session = item->session;
+    host->grace_ms = item->grace_ms;
     host->incarnation = item->incarnation;
     memcpy(host->node, item->node, sizeof host->node);
     memcpy(host->address, item->address, sizeof host->address);

@@ -105,7 +105,8 @@ void host_run_write_off(const struct rollout *r, struct host_run *run, enum reas
 void host_run_release(struct rollout *r, struct host_run *run); /* its attempt has not started and never will */
 /* The attempt has ended as lost: a movable run gets another one if the job allows it. */
 must_use enum status host_run_lose(struct rollout *r, struct host_run *run, enum reason reason);
-int64_t host_run_deadline(const struct rollout *r, const struct host_run *run);
+/* Of the attempt that is sent; it never becomes earlier. */
+int64_t host_run_deadline(const struct rollout *r, const struct host_run *run, const struct host_row *host);
 
 /* --- lane.c: the runs of one job on one host --- */
 
@@ -121,6 +122,22 @@ must_use enum status lane_wake(struct rollout *r, uint32_t host); /* if a run wa
 /* --- select.c --- */
 
 must_use enum status rollout_select(struct rollout *r);
+
+/* --- health.c --- */
+
+/* `status`: SUCCESS, a failure, or SKIPPED with a reason: the host missed the run. */
+struct host_result {
+    int64_t due_ms;
+    unsigned status;
+    enum reason reason;
+};
+/* The host had this result for this due time of the job. Results may come in any order. The job's health follows with
+ * its next count_job_result. */
+must_use enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result);
+must_use enum status host_health_follow(struct rollout *r, const struct host_run *run); /* notes its result, if any */
+/* Forgets the hosts that are removed or no longer match. Those with a success since `due_ms` are not looked at. */
+must_use enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms);
+bool host_run_is_missed(const struct host_run *run, const struct host_row *host); /* skipped, and not by plan */
 
 /* --- groups.c --- */
 

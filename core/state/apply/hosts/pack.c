@@ -50,7 +50,7 @@ static bool pack_run(void *arg, const struct host_run *run)
         return false;
     r->row.cursor = run->host;
     r->budget -= COST_CHANGE / 2;
-    if (run_status_is_failure(run->outcome) && r->row.kept_rows < ROLLOUT_FAILURES_KEPT) {
+    if (run_status_is_failure(run->outcome)) {
         r->row.kept_rows++;
         return true;
     }

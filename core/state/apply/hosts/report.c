@@ -94,7 +94,7 @@ static enum status start(struct rollout *r, struct host_run *run, const struct r
     run->phase = HOST_RUNNING;
     run->reason = REASON_NONE;
     run->error[0] = '\0';
-    run->timer_ms = host_run_deadline(r, run);
+    run->timer_ms = host_run_deadline(r, run, &host);
     return STATUS_OK;
 }
 

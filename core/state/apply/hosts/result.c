@@ -89,8 +89,7 @@ static bool add_failed(void *arg, const struct host_run *run)
     struct failures *f = arg;
     if (!host_status_is_failure(host_run_status(run)))
         return true;
-    if (!run->is_packed)
-        host_names_add(&f->names, run->name);
+    host_names_add(&f->names, run->name);
     if (!f->has_any)
         memcpy(f->cause, run->error, sizeof f->cause);
     else if (strcmp(f->cause, run->error) != 0)
@@ -186,16 +185,14 @@ static bool add_missed(void *arg, const struct host_run *run)
     struct missing *m = arg;
     struct host_row host;
     const bool is_replay = !id_is_zero(&m->r->row.failed_of);
-    const bool is_unplanned = run->reason == REASON_HOST_ABSENT || run->reason == REASON_HOST_PAUSED ||
-                              run->reason == REASON_HOST_LOST || run->reason == REASON_ROLLOUT;
     for (uint32_t i = 0; i < m->stranger_count; i++)
         if (m->strangers[i] != NULL && strcmp(m->strangers[i], run->name) == 0)
             m->strangers[i] = NULL; /* it was removed during the round */
-    if (run->outcome != RUN_SKIPPED || !(is_replay || is_unplanned))
+    if (run->outcome != RUN_SKIPPED)
         return true;
     const enum status status = state_get_host(&m->r->view, run->host, &host, m->r->a->err);
     m->status = or_absent(status);
-    if (!status && (is_replay || !host.is_ephemeral || run->reason != REASON_HOST_ABSENT)) {
+    if (!status && (is_replay || host_run_is_missed(run, &host))) {
         m->count++;
         m->reason = run->reason;
         host_names_add(&m->names, host.name);
@@ -293,45 +290,6 @@ static struct job_result result_of(const struct open_run *run, const struct run_
                                .nodes = ""};
 }
 
-struct standing {
-    struct rollout *r;
-    bool has_failure; /* on a host on which no newer round has succeeded */
-    enum status status;
-};
-
-static bool find_standing(void *arg, const struct host_run *run)
-{
-    struct standing *s = arg;
-    struct host_run newer;
-    s->has_failure = host_status_is_failure(host_run_status(run));
-    for (int i = 0; i < ROLLOUT_ROUNDS_KEPT && s->has_failure && !s->status; i++) {
-        const struct id *round = &s->r->job.newest[i];
-        if (id_compare(round, &s->r->id) <= 0)
-            continue;
-        const enum status status = state_get_host_run(&s->r->view, round, run->host, &newer, s->r->a->err);
-        s->has_failure = status || newer.outcome != RUN_SUCCESS;
-        s->status = or_absent(status);
-    }
-    return !s->has_failure && !s->status;
-}
-
-/* A newer round that has ended first hides a failure only on the hosts on which it has succeeded. */
-static enum status finish_round(struct rollout *r, struct open_run *run, struct job_marks *marks, struct run_end *end)
-{
-    const uint64_t serial = run->serial;
-    const struct job_result result = result_of(run, end);
-    const uint32_t failures = marks->failures;
-    struct standing s = {.r = r};
-    const bool is_overtaken = r->row.is_all && end->status == RUN_FAILED && run->scheduled_ms < marks->last_run_ms &&
-                              !marks->deleted && (result.flags & (ROUND_IS_OLD | STEP_IS_OLD_VERSION)) == 0;
-    enum status status =
-        is_overtaken ? state_walk_host_runs(&r->view, &r->id, 0, find_standing, &s, r->a->err) : STATUS_OK;
-    if (!status)
-        status = s.status ? s.status : finish_run(r->a, run, true, marks, end);
-    const bool is_counted = marks->failures != failures;
-    return status || !s.has_failure || is_counted ? status : count_job_failure(r->a, serial, marks, &result);
-}
-
 static enum status end_run(struct rollout *r, struct open_run *run)
 {
     struct apply *a = r->a;
@@ -351,11 +309,13 @@ static enum status end_run(struct rollout *r, struct open_run *run)
         status = rollout_retire(r);
     if (!status)
         status = rollout_flush(r);
+    if (!status && r->row.is_all)
+        status = host_health_prune(a, run->serial, run->scheduled_ms);
     if (!status)
         status = need_marks(a, run->serial, &marks);
     const uint64_t serial = run->serial;
     if (!status)
-        status = finish_round(r, run, &marks, &e.end);
+        status = finish_run(a, run, true, &marks, &e.end);
     return status ? status : save_marks(a, serial, &marks);
 }
 

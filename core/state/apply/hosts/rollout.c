@@ -119,13 +119,6 @@ static bool is_selecting(const struct rollout_row *row)
     return row->is_all && row->stage == ROLLOUT_SELECTING;
 }
 
-/* What an old round adds to `executions_bytes`. */
-static uint64_t history_bytes(const struct rollout_row *row)
-{
-    const bool counts = row->packing == PACKING_DONE && !row->is_deleted;
-    return counts ? (uint64_t)row->kept_bytes + (uint64_t)row->kept_rows * 256 : 0;
-}
-
 enum status write_head(struct apply *a, const struct id *execution, const struct rollout_row *stored,
                        const struct rollout_row *row)
 {
@@ -144,8 +137,8 @@ enum status write_head(struct apply *a, const struct id *execution, const struct
                               after->wants_place);
     if (status)
         return status;
-    a->state->work.executions_bytes += history_bytes(after);
-    a->state->work.executions_bytes -= history_bytes(stored);
+    a->state->work.executions_bytes += rollout_history_bytes(after);
+    a->state->work.executions_bytes -= rollout_history_bytes(stored);
     struct buffer *out = apply_new_row(a);
     if (row != NULL)
         rollout_row_encode(row, out);

@@ -1,5 +1,21 @@
 /* What the life of an ordinary run does to its rollout. */
+#include "base/clock.h"
 #include "state/apply/hosts/hosts_internal.h"
+#include "state/selection.h"
+
+/* A replay may run an older version, and the agent gets the timeout of that. */
+static enum status take_timeout(struct apply *a, uint32_t version, struct job_spec *plan)
+{
+    struct state_view view = apply_view(a);
+    struct bytes document;
+    struct error ignored; /* a version without a timeout keeps the present one */
+    int64_t timeout_ms;
+    enum status status = state_get_version(&view, plan->serial, version, &document, a->err);
+    const struct bytes text = status ? (struct bytes){NULL, 0} : document_member_text(document, "timeout");
+    if (text.size > 0 && duration_parse(text.data, text.size, &timeout_ms, &ignored) == STATUS_OK)
+        plan->timeout_ms = timeout_ms;
+    return or_absent(status);
+}
 
 /* The hosts and the placement are those of this moment, so that no later edit or host widens the run. */
 enum status rollout_create(struct apply *a, const struct job_spec *spec, struct open_run *run, bool force)
@@ -19,7 +35,10 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
     if (failed_of.size == ID_SIZE)
         memcpy(row.failed_of.bytes, failed_of.data, ID_SIZE);
     run->extras.on_hosts = is_all ? ON_ALL_HOSTS : ON_ONE_HOST;
-    job_spec_encode(spec, apply_new_row(a));
+    struct job_spec plan = *spec;
+    if (!status && run->job_version != spec->version)
+        status = take_timeout(a, run->job_version, &plan);
+    job_spec_encode(&plan, apply_new_row(a));
     if (!status)
         status = put_new_row(a, STATE_ROLLOUTS, part_key(&run->execution, PART_PLAN, 0));
     return status ? status : write_head(a, &run->execution, &none, &row);
@@ -50,6 +69,8 @@ enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new)
     const int64_t wait_ms = r.plan.rules.wait_for_absent_ms;
     r.row.stage = ROLLOUT_SELECTING;
     r.row.begun_ms = a->now_ms;
+    r.row.scheduled_ms = run->scheduled_ms;
+    r.row.round_flags = run->extras.round_flags | (run_is_old(run) ? ROUND_IS_OLD : 0);
     r.row.absent_until_ms = a->now_ms + (wait_ms < 0 ? 0 : wait_ms < wait_max_ms ? wait_ms : wait_max_ms);
     if (r.row.is_all)
         r.row.suspects_of = r.job.stopped;
@@ -88,6 +109,16 @@ enum status rollout_halt(struct apply *a, const struct id *execution, enum reaso
     if (*halted == REASON_NONE || (!cancels && reason == REASON_JOB_DELETED && *halted != REASON_ROLLOUT_STOPPED))
         *halted = reason;
     return halt(a, execution, &stored, &row);
+}
+
+enum status rollout_cancel_unknown(struct apply *a, const struct id *execution)
+{
+    struct state_view view = apply_view(a);
+    struct rollout_row row;
+    enum status status = state_get_rollout(&view, execution, &row, a->err);
+    if (status || rollout_open_count(&row) == 0)
+        return status ? status : STATUS_NOT_FOUND;
+    return rollout_halt(a, execution, REASON_USER, true);
 }
 
 enum status rollout_follow_end(struct apply *a, const struct id *execution, enum reason reason)

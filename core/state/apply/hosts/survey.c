@@ -58,12 +58,9 @@ static bool look_at_host(void *arg, const struct host_row *host)
     return true;
 }
 
-static enum status tell(struct apply *a, const struct survey *s)
+static enum status tell(struct apply *a, const struct survey *s, bool is_back, uint64_t notifier)
 {
     char text[ERROR_TEXT_SIZE] = "no host is lost any more";
-    const bool is_back = s->lost == 0 && s->census.told_ms != 0;
-    if (a->state->work.notifier_count == 0 || (s->newly_lost == 0 && !is_back))
-        return STATUS_OK;
     if (!is_back)
         (void)snprintf(text, sizeof text, "%" PRId64 " of %" PRId64 " hosts %s lost: %s", s->newly_lost,
                        s->census.hosts, s->newly_lost == 1 ? "was" : "were", s->names.text);
@@ -71,8 +68,26 @@ static enum status tell(struct apply *a, const struct survey *s)
                                             .at_ms = a->wall_ms,
                                             .scheduled_ms = a->wall_ms,
                                             .count = s->newly_lost,
+                                            .notifier = (int64_t)notifier,
                                             .job_name = texts_one("hosts"),
                                             .error = texts_one(text)});
+}
+
+/* It names all hosts that are lost. If they have just come back, a survey closes the alert instead. */
+enum status hosts_tell_again(struct apply *a, uint64_t notifier, enum job_event kind)
+{
+    struct state_view view = apply_view(a);
+    struct survey s = {.a = a};
+    const bool is_back = kind == EVENT_HOSTS_BACK;
+    enum status status = load_census(a, &s.census);
+    if (status || is_back != (s.census.told_ms == 0))
+        return status ? status : STATUS_STALE;
+    s.census.told_ms = INT64_MIN;
+    status = is_back ? STATUS_OK : state_walk_hosts(&view, 0, look_at_host, &s, a->err);
+    if (status || is_back || s.lost > 0)
+        return status ? status : tell(a, &s, is_back, notifier);
+    status = survey_by(a, a->now_ms);
+    return status ? status : survey_hosts(a);
 }
 
 enum status survey_hosts(struct apply *a)
@@ -86,8 +101,9 @@ enum status survey_hosts(struct apply *a)
     status = state_walk_host_tokens(&view, find_revoked, &s, a->err);
     if (!status)
         status = state_walk_hosts(&view, 0, look_at_host, &s, a->err);
-    if (!status)
-        status = tell(a, &s);
+    const bool is_back = s.lost == 0 && s.census.told_ms != 0;
+    if (!status && a->state->work.notifier_count > 0 && (s.newly_lost > 0 || is_back))
+        status = tell(a, &s, is_back, 0);
     for (uint32_t i = 0; i < s.leaving_count && !status; i++) {
         status = load_host(a, s.leaving[i], &host);
         if (!status)

@@ -79,7 +79,7 @@ enum status alerts_keep_name(struct apply *a, uint64_t serial, const char *name)
 
 static bool closes(int64_t event)
 {
-    return event == EVENT_RECOVERED || event == EVENT_DELETED;
+    return event == EVENT_RECOVERED || event == EVENT_DELETED || event == EVENT_HOSTS_BACK;
 }
 
 enum status alert_send(struct apply *a, uint64_t notifier, const struct event_row *event,
@@ -95,7 +95,7 @@ enum status alert_send(struct apply *a, uint64_t notifier, const struct event_ro
         return status;
     (void)snprintf(alert.job_name, sizeof alert.job_name, "%s",
                    event->job_name.size > 0 ? (const char *)event->job_name.data : "");
-    if (status && id_is_zero(&event->job)) /* an event of level 2 */
+    if (status && id_is_zero(&event->job)) /* an event of level 2, or about hosts */
         memcpy(alert.key, alert.job_name, sizeof alert.key);
     else if (status)
         id_format(JOB_ID_PREFIX, &event->job, alert.key);
@@ -202,6 +202,23 @@ static enum status add_owed(struct apply *a, const struct owed *owed, const stru
     return status ? status : add_event(a, &event);
 }
 
+/* Without events, the notifier does not report that the hosts are back. */
+static enum status owe_hosts(struct apply *a, const struct owed *owed)
+{
+    struct alert_row alert;
+    enum status status = load_alert(a, owed->notifier, 0, &alert);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    const enum job_event kind = (owed->events >> EVENT_HOSTS_LOST & 1) != 0 ? EVENT_HOSTS_LOST : EVENT_HOSTS_BACK;
+    if (!id_is_zero(&alert.message) || (status && kind == EVENT_HOSTS_BACK))
+        status = STATUS_STALE;
+    else
+        status = owed->events != 0 ? hosts_tell_again(a, owed->notifier, kind) : delete_alert(a, owed->notifier, 0);
+    if (status == STATUS_STALE)
+        apply_void_item(a, status);
+    return status == STATUS_STALE ? STATUS_OK : status;
+}
+
 /* The job may have changed since the leader compared it. */
 static enum status owe_one(struct apply *a, const struct owed *owed)
 {
@@ -228,7 +245,7 @@ enum status apply_owe(struct apply *a)
         struct owed owed = {.notifier = take_u64(&a->body)};
         owed.serial = take_u64(&a->body);
         owed.events = take_u32(&a->body);
-        enum status status = a->body.failed ? STATUS_OK : owe_one(a, &owed);
+        enum status status = a->body.failed ? STATUS_OK : owed.serial == 0 ? owe_hosts(a, &owed) : owe_one(a, &owed);
         if (status)
             return status;
     }

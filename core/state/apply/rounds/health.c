@@ -141,28 +141,6 @@ static void clear_skips(struct health_row *health, const struct job_result *resu
         CLEAR(health, TROUBLE_BLOCKED, blocked);
 }
 
-/* An old round heals only the trouble of its own time. */
-static enum status count_success(struct apply *a, uint64_t serial, struct job_marks *marks,
-                                 const struct job_result *result, bool counts)
-{
-    struct health_row health;
-    enum status status = get_health(a, serial, &health);
-    if (!status) {
-        if ((result->flags & ROUND_IS_OLD) != 0)
-            counts = (health.troubles & TROUBLE_FAILED) != 0 && result->scheduled_ms >= health.failed.scheduled_ms;
-        if (counts)
-            CLEAR(&health, TROUBLE_FAILED, failed);
-        clear_skips(&health, result);
-        status = save_health(a, serial, &health);
-    }
-    if ((status && status != STATUS_NOT_FOUND) || !counts)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    status = marks->failures > 0 ? report(a, serial, result, EVENT_RECOVERED, 1) : STATUS_OK;
-    marks->failures = 0;
-    marks->flags &= (uint16_t)~MARKS_IS_UNTOLD;
-    return status ? status : count_result(a, serial, marks, RUN_SUCCESS, result->scheduled_ms, &result->execution);
-}
-
 static void set_failed(struct health_row *health, const struct job_result *result)
 {
     if ((health->troubles & TROUBLE_FAILED) == 0)
@@ -177,8 +155,8 @@ static void set_failed(struct health_row *health, const struct job_result *resul
     (void)snprintf(health->failed.nodes, sizeof health->failed.nodes, "%s", result->nodes);
 }
 
-enum status count_job_failure(struct apply *a, uint64_t serial, struct job_marks *marks,
-                              const struct job_result *result)
+static enum status count_failure(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                 const struct job_result *result)
 {
     struct health_row health;
     enum status status = load_health(a, serial, &health);
@@ -260,17 +238,76 @@ static enum status count_skip(struct apply *a, uint64_t serial, const struct job
     return status || !is_told ? status : report(a, serial, result, EVENT_MISSED, 1);
 }
 
+/* An old round heals only the trouble of its own time. With `all`, the job has recovered when no host's newest result
+ * is a failure, whichever round brings that about. */
+static bool recovers(const struct health_row *health, const struct job_marks *marks, const struct job_result *result,
+                     const struct host_troubles *hosts, bool counts)
+{
+    const bool has_failed = (health->troubles & TROUBLE_FAILED) != 0;
+    if (has_failed && hosts->has_hosts && (hosts->has_failure || marks->last_status == RUN_SUCCESS))
+        return !hosts->has_failure;
+    return (result->flags & ROUND_IS_OLD) != 0 ? has_failed && result->scheduled_ms >= health->failed.scheduled_ms
+                                               : counts;
+}
+
+/* A round that leaves out a host by plan does not make up for the run that the host has missed. */
+static void follow_missed_hosts(struct health_row *health, const struct health_row *before,
+                                const struct host_troubles *hosts)
+{
+    if (hosts->missed_ms == 0 || (health->troubles & TROUBLE_MISSED) != 0)
+        return;
+    health->troubles |= TROUBLE_MISSED;
+    health->missed = before->missed;
+    if (before->missed.scheduled_ms == hosts->missed_ms)
+        return;
+    CLEAR(health, TROUBLE_MISSED, missed);
+    set_missed(health, &(struct decided_range){hosts->missed_ms, hosts->missed_ms, 1, false, hosts->missed_for});
+}
+
+static enum status count_success(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                 const struct job_result *result, bool counts)
+{
+    struct host_troubles hosts = {.has_hosts = false};
+    struct health_row before;
+    enum status status = get_health(a, serial, &before);
+    if (!status)
+        status = host_health_sum(a, serial, result->scheduled_ms, &hosts);
+    const bool is_missed = counts && has_missed_hosts(result);
+    bool has_recovered = counts;
+    if (!status) {
+        struct health_row health = before;
+        has_recovered = recovers(&health, marks, result, &hosts, counts);
+        if (has_recovered)
+            CLEAR(&health, TROUBLE_FAILED, failed);
+        clear_skips(&health, result);
+        if (!is_missed)
+            follow_missed_hosts(&health, &before, &hosts);
+        status = save_health(a, serial, &health);
+    }
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    status = has_recovered && marks->failures > 0 ? report(a, serial, result, EVENT_RECOVERED, 1) : STATUS_OK;
+    if (has_recovered) {
+        marks->failures = 0;
+        marks->flags &= (uint16_t)~MARKS_IS_UNTOLD;
+    }
+    if (!status && (counts || has_recovered))
+        status = count_result(a, serial, marks, RUN_SUCCESS, result->scheduled_ms, &result->execution);
+    return status || !is_missed ? status : count_skip(a, serial, result);
+}
+
 static enum status count_health(struct apply *a, uint64_t serial, struct job_marks *marks,
                                 const struct job_result *result, bool counts)
 {
-    if (result->end.status == RUN_SUCCESS) {
-        enum status status = count_success(a, serial, marks, result, counts);
-        return status || !counts || !has_missed_hosts(result) ? status : count_skip(a, serial, result);
-    }
-    if (!counts || result->end.status == RUN_CANCELLED)
+    struct host_troubles hosts = {.has_failure_then = false};
+    if (result->end.status == RUN_SUCCESS)
+        return count_success(a, serial, marks, result, counts);
+    if (result->end.status == RUN_CANCELLED || (result->flags & ROUND_IS_OLD) != 0)
         return STATUS_OK;
-    return result->end.status == RUN_SKIPPED ? count_skip(a, serial, result)
-                                             : count_job_failure(a, serial, marks, result);
+    if (result->end.status == RUN_SKIPPED)
+        return counts ? count_skip(a, serial, result) : STATUS_OK;
+    enum status status = counts ? STATUS_OK : host_health_sum(a, serial, result->scheduled_ms, &hosts);
+    return status || !(counts || hosts.has_failure_then) ? status : count_failure(a, serial, marks, result);
 }
 
 enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks *marks, const struct job_result *result)

@@ -103,10 +103,6 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
     struct serial_key job = serial_key((uint64_t)event->serial);
     char key[JOB_NAME_TEXT_SIZE];
     bool is_first = false;
-    if (event->serial == 0) { /* about hosts; no row remembers what was delivered */
-        json_member_string(w, "alert_key", "hosts");
-        return STATUS_OK;
-    }
     enum status status = alert_send(a, notifier->serial, event, key, &is_first);
     if (status)
         return status;

@@ -127,9 +127,19 @@ struct job_result {
 /* Last status, failures in a row, health, events, disable_on_failure. */
 must_use enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks *marks,
                                       const struct job_result *result);
-/* Counts a failure whatever its time, and leaves the last status alone. */
-must_use enum status count_job_failure(struct apply *a, uint64_t serial, struct job_marks *marks,
-                                       const struct job_result *result);
+/* hosts/health.c: what the newest results of a job with `all` on its hosts say together. */
+struct host_troubles {
+    bool has_hosts;
+    bool has_failure, has_failure_then; /* the second: for `due_ms` */
+    int64_t missed_ms;                  /* the newest due time that a host has missed; 0: none */
+    enum reason missed_for;
+};
+must_use enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_ms, struct host_troubles *ret);
+must_use enum status host_health_forget(struct apply *a, uint64_t job);
+/* hosts/survey.c: adds `hosts_lost` or `hosts_back` for this notifier. STALE: the other one is true. */
+must_use enum status hosts_tell_again(struct apply *a, uint64_t notifier, enum job_event kind);
+/* Of rollout_halt, for a run that has ended. NOT_FOUND: none of its host runs is unknown. */
+must_use enum status rollout_cancel_unknown(struct apply *a, const struct id *execution);
 /* `is_followed`: a later due time gets a run. */
 must_use enum status health_miss(struct apply *a, uint64_t serial, const struct decided_range *range, bool is_followed);
 /* The job is not needed in the round of this time, so an earlier round blocks it no longer. */
