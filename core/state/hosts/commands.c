@@ -4,8 +4,8 @@
 
 /* Tags are in the log: append only. */
 static const struct member_field join_fields[] = {
-    STRING(1, host_join, name), ID(2, host_join, public_key), ID(3, host_join, machine),
-    ID(4, host_join, token),    INT(5, host_join, is_local),
+    STRING(1, host_join, name),  ID(2, host_join, public_key), ID(3, host_join, machine),     ID(4, host_join, token),
+    INT(5, host_join, is_local), STRING(6, host_join, node),   STRING(7, host_join, address),
 };
 static const struct member_field presence_fields[] = {
     INT(1, host_presence, kind),

@@ -14,6 +14,7 @@ struct host_join {
     uint8_t machine[HOST_DIGEST_SIZE];
     uint8_t token[HOST_DIGEST_SIZE]; /* digest of the secret; not used with is_local */
     int64_t is_local;                /* 1: the node vouches for it; it gets no tags and no `for` */
+    char node[NODE_TEXT_SIZE], address[NODE_ADDRESS_MAX + 1]; /* for the audit log: which node it called, from where */
 };
 void host_join_encode(const struct host_join *items, uint32_t count, struct buffer *out);
 

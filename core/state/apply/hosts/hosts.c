@@ -1,6 +1,8 @@
 /* HOST_JOIN, HOST_PRESENCE, HOST_EDIT: the rows of hosts. */
 #include "state/apply/hosts/hosts_internal.h"
 
+#include "base/json.h"
+
 enum status load_host(struct apply *a, uint32_t serial, struct host_row *ret)
 {
     const struct fleet_key key = host_key(serial);
@@ -115,6 +117,38 @@ static enum status use_token(struct apply *a, const uint8_t digest[HOST_DIGEST_S
     return ret->replaces != 0 ? drop_row(a, STATE_FLEET, key) : put_new_row(a, STATE_FLEET, key);
 }
 
+/* One entry has many joins, so each writes its own row. */
+static enum status audit_join(struct apply *a, const struct host_join *join, const struct host_token *token)
+{
+    static const char action[] = "host.join";
+    const struct command_origin before = a->origin;
+    struct buffer texts;
+    buffer_init(&texts, AUDIT_CHANGE_MAX);
+    struct json_writer w = json_writer_on(&texts);
+    json_object_begin(&w);
+    json_member_string(&w, "type", "host");
+    json_member_string(&w, "name", join->name);
+    json_object_end(&w);
+    const size_t split = texts.size;
+    w = json_writer_on(&texts);
+    json_object_begin(&w);
+    json_member_string(&w, "token", token->name[0] != '\0' ? token->name : NULL);
+    json_member_bool(&w, "replaces", token->replaces != 0);
+    json_object_end(&w);
+    enum status status = texts.failed ? apply_buffer_failed(a, &texts, "a row of audit") : STATUS_OK;
+    if (!status) {
+        memcpy(a->origin.address, join->address, sizeof a->origin.address);
+        a->origin.audit = (struct audit_entry){.action = {action, sizeof action - 1},
+                                               .target = {texts.data, split},
+                                               .after = {texts.data + split, texts.size - split},
+                                               .node = {join->node, strlen(join->node)}};
+        status = write_audit(a);
+    }
+    a->origin = before;
+    buffer_deinit(&texts);
+    return status;
+}
+
 static enum status add_host(struct apply *a, const struct host_join *join)
 {
     struct host_token token = {.uses = 0};
@@ -141,7 +175,8 @@ static enum status add_host(struct apply *a, const struct host_join *join)
     host.awaits_replacement = 0;
     memcpy(host.public_key, join->public_key, sizeof host.public_key);
     memcpy(host.machine, join->machine, sizeof host.machine);
-    return write_host(a, token.replaces != 0 ? &before : NULL, &host);
+    status = write_host(a, token.replaces != 0 ? &before : NULL, &host);
+    return status ? status : audit_join(a, join, &token);
 }
 
 static enum status join_one(struct apply *a)
