@@ -20,6 +20,8 @@ enum {
     PATIENCE_MS = 10 * 1000,
     CROWDED_PATIENCE_MS = 1000, /* for each step of a handshake while all places are taken */
     STEPS_MAX = 3,              /* answers of the node in one handshake */
+    LATE_MS = 1000,             /* a caller that has waited so long in the kernel shows that the thread is behind */
+    LATE_FULL_MAX = 100,        /* full handshakes of such callers in a second */
     LOOK_MS = 100,
     READ_SIZE = 16 * 1024,
     RECEIVED_MAX = LINK_HELLO_MAX + 8 * 1024, /* from one connection, with the handshake */
@@ -32,6 +34,7 @@ struct pending {
     int64_t step_ms; /* since when it is the caller's turn; single bytes do not change it */
     uint32_t steps;
     size_t received;
+    bool is_late;
 };
 
 struct acceptor {
@@ -51,6 +54,8 @@ struct acceptor {
     uint32_t pending_count;
     bool has_unseen;       /* connections that were not polled yet */
     int64_t rest_until_ms; /* after accept() has failed, such as without descriptors */
+    int64_t late_second;
+    uint32_t late_full; /* in that second */
     struct pollfd polled[FIRST_PENDING + ACCEPTOR_PENDING_MAX];
 };
 
@@ -101,6 +106,7 @@ static bool accept_one(struct acceptor *a, int listener)
         return false;
     }
     pending.step_ms = pending.accepted_ms - queued_ms(pending.arrival.fd);
+    pending.is_late = pending.accepted_ms - pending.step_ms >= LATE_MS;
     a->has_unseen = true;
     describe_peer(&pending.arrival, &name, size);
     buffer_init(&pending.arrival.input, FRAME_HEADER_SIZE + LINK_AGENT_FRAME_MAX + 2 * READ_SIZE);
@@ -141,6 +147,22 @@ static enum frame_found advance(struct pending *pending)
     return frame_scan(buffer_bytes(&arrival->input), LINK_HELLO_MAX, &frame, &frame_size, &err);
 }
 
+/* While the thread is behind, it turns most full handshakes away, so that the queue stays short for agents that resume
+ * a session, as those with a lease do. */
+static enum frame_found advance_by_priority(struct acceptor *a, struct pending *pending, int64_t polled_ms)
+{
+    if (!pending->is_late || pending->steps > 0)
+        return advance(pending);
+    if (a->late_second != polled_ms / 1000)
+        a->late_full = 0;
+    a->late_second = polled_ms / 1000;
+    if (a->late_full >= LATE_FULL_MAX)
+        link_session_require_ticket(pending->arrival.session);
+    enum frame_found found = advance(pending);
+    a->late_full += found != FRAME_BAD && pending->steps > 0 && !link_session_is_resumed(pending->arrival.session);
+    return found;
+}
+
 static void hand_over(struct acceptor *a, const struct arrival *arrival)
 {
     (void)pthread_mutex_lock(&a->mutex);
@@ -154,10 +176,11 @@ static void serve_pending(struct acceptor *a, int64_t polled_ms)
     bool is_crowded = a->pending_count >= a->config.pending_max;
     for (uint32_t i = a->pending_count; i-- > 0;) {
         struct pending *pending = &a->pending[i];
-        enum frame_found found = a->polled[FIRST_PENDING + i].revents != 0 ? advance(pending) : FRAME_PARTIAL;
-        bool is_late = polled_ms - pending->accepted_ms > PATIENCE_MS ||
-                       (is_crowded && polled_ms - pending->step_ms > CROWDED_PATIENCE_MS);
-        if (found == FRAME_PARTIAL && !is_late)
+        enum frame_found found =
+            a->polled[FIRST_PENDING + i].revents != 0 ? advance_by_priority(a, pending, polled_ms) : FRAME_PARTIAL;
+        bool is_expired = polled_ms - pending->accepted_ms > PATIENCE_MS ||
+                          (is_crowded && polled_ms - pending->step_ms > CROWDED_PATIENCE_MS);
+        if (found == FRAME_PARTIAL && !is_expired)
             continue;
         if (found == FRAME_COMPLETE) {
             hand_over(a, &pending->arrival);

@@ -103,6 +103,17 @@ static bool use_ticket_keys(SSL_CTX *ssl, const struct link_keypair *key)
     return is_used;
 }
 
+/* OpenSSL calls it after it has checked the ticket, and before the key exchange and the signature. */
+static int check_hello(SSL *ssl, int *ret_alert, void *arg)
+{
+    const struct link_identity *identity = SSL_get_app_data(ssl);
+    (void)arg;
+    if (!identity->must_resume || SSL_session_reused(ssl) == 1)
+        return SSL_TLSEXT_ERR_NOACK;
+    *ret_alert = SSL_AD_HANDSHAKE_FAILURE;
+    return SSL_TLSEXT_ERR_ALERT_FATAL;
+}
+
 static struct link_context *context_new(const SSL_METHOD *method)
 {
     struct link_context *context = calloc(1, sizeof *context);
@@ -169,7 +180,8 @@ enum status link_context_new_server(const struct link_keypair *cluster_keys, uin
         return status;
     struct link_context *context = context_new(TLS_server_method());
     bool is_made = context != NULL && use_certificate(context->ssl, &node, cluster_keys, count) &&
-                   use_ticket_keys(context->ssl, &cluster_keys[0]) && SSL_CTX_set_num_tickets(context->ssl, 1) == 1;
+                   use_ticket_keys(context->ssl, &cluster_keys[0]) && SSL_CTX_set_num_tickets(context->ssl, 1) == 1 &&
+                   SSL_CTX_set_tlsext_servername_callback(context->ssl, check_hello) == 1;
     link_keypair_erase(&node);
     if (!is_made)
         return context_failed(context, err);

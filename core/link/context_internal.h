@@ -9,6 +9,7 @@
 /* Each session has a copy, and the SSL's app data points to it. */
 struct link_identity {
     bool is_client, has_pin;
+    bool must_resume; /* on a node */
     uint8_t pin[LINK_DIGEST_SIZE];
     struct link_keypair key; /* of a client */
 };

@@ -115,6 +115,11 @@ void link_session_free(struct link_session *session)
     free(session);
 }
 
+void link_session_require_ticket(struct link_session *session)
+{
+    session->identity.must_resume = true;
+}
+
 static enum status fail(struct link_session *session, const char *otherwise, struct error *err)
 {
     const char *reason = ERR_reason_error_string(ERR_peek_last_error());

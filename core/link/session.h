@@ -28,6 +28,8 @@ void link_context_free(struct link_context *context); /* accepts NULL */
 must_use enum status link_session_new(const struct link_context *context, const struct link_session *earlier,
                                       struct link_session **ret, struct error *err);
 void link_session_free(struct link_session *session); /* accepts NULL */
+/* On a node, before the first bytes: the handshake fails, at little cost, unless the agent has a valid ticket. */
+void link_session_require_ticket(struct link_session *session);
 
 /* Passes received bytes to TLS; a client starts with none. Appends decrypted data to `plain`, and to `wire` what must
  * be sent, also after an error. *ret_ended: the peer has closed the session. FORBIDDEN: the node's key is not signed
