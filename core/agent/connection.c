@@ -238,6 +238,19 @@ void connection_refresh(struct keeper *keeper)
 
 /* --- a link that is up --- */
 
+static void beat(struct keeper *keeper)
+{
+    struct connection *connection = &keeper->connection;
+    double load = 0;
+    struct link_beat message = {.now_boot_ms = boottime_ms(), .running = held_running(&keeper->held)};
+    if (getloadavg(&load, 1) == 1)
+        message.load_thousandths = (uint32_t)(load * 1000);
+    uplink_send(&connection->uplink, LINK_BEAT, &message);
+    connection->beat_ms = message.now_boot_ms;
+    if (connection->unanswered_ms == 0)
+        connection->unanswered_ms = message.now_boot_ms;
+}
+
 static void take_lease(struct keeper *keeper, const struct link_lease *lease)
 {
     bool is_usable = lease->next_ms > 0 && lease->next_ms <= LINK_BEAT_MS;
@@ -267,6 +280,10 @@ static void take_message(struct keeper *keeper, const struct link_message *messa
         held_resend(&keeper->held, &message->output);
     else if (message->type == LINK_ACK)
         held_acknowledge(keeper, &message->ack);
+    else if (message->type == LINK_PROBE && message->probe.number == 0)
+        beat(keeper);
+    else if (message->type == LINK_PROBE)
+        held_probe(keeper, &message->probe);
 }
 
 void connection_handle(struct keeper *keeper)
@@ -283,19 +300,6 @@ void connection_handle(struct keeper *keeper)
         else
             fail_with(keeper, &err);
     }
-}
-
-static void beat(struct keeper *keeper)
-{
-    struct connection *connection = &keeper->connection;
-    double load = 0;
-    struct link_beat message = {.now_boot_ms = boottime_ms(), .running = held_running(&keeper->held)};
-    if (getloadavg(&load, 1) == 1)
-        message.load_thousandths = (uint32_t)(load * 1000);
-    uplink_send(&connection->uplink, LINK_BEAT, &message);
-    connection->beat_ms = message.now_boot_ms;
-    if (connection->unanswered_ms == 0)
-        connection->unanswered_ms = message.now_boot_ms;
 }
 
 static int64_t beat_due_ms(const struct keeper *keeper)

@@ -174,6 +174,20 @@ void held_resend(const struct held_list *list, const struct link_output *from)
     held->wanted_bytes = state.output_size;
 }
 
+void held_probe(struct keeper *keeper, const struct link_attempt *attempt)
+{
+    static const char text[] = "the host no longer has this attempt; the command may have run";
+    const struct link_report message = {.report = {.execution = attempt->run,
+                                                   .attempt = attempt->number,
+                                                   .kind = REPORT_FINISHED,
+                                                   .outcome = RUN_LOST,
+                                                   .reason = REASON_HOST_LOST,
+                                                   .exit_code = -1,
+                                                   .error = {text, sizeof text - 1}}};
+    if (held_find(&keeper->held, attempt) == NULL)
+        uplink_send(&keeper->connection.uplink, LINK_REPORT, &message);
+}
+
 void held_acknowledge(struct keeper *keeper, const struct link_attempt *attempt)
 {
     struct held *held = held_find(&keeper->held, attempt);
@@ -229,8 +243,11 @@ static bool send_result(struct keeper *keeper, struct held *held)
     look(&keeper->held, &held->record, &state);
     if (!has_ended(&state))
         return false;
+    if (held->reported_ms == 0)
+        held->reported_ms = boottime_ms();
     uplink_send(&keeper->connection.uplink, LINK_REPORT,
-                &(struct link_report){state.report, state.needs_store ? state.output_size : 0});
+                &(struct link_report){state.report, state.needs_store ? state.output_size : 0,
+                                      boottime_ms() - held->reported_ms});
     held->is_result_sent = true;
     held->wanted_bytes = held->sent_bytes;
     return true;

@@ -13,8 +13,9 @@ struct keeper;
 struct held {
     struct held *next;
     struct journal_record record;
-    int index; /* in the journal; -1: it could not be written, and the attempt did not start */
-    int watch; /* of the supervisor; -1: it has ended */
+    int index;           /* in the journal; -1: it could not be written, and the attempt did not start */
+    int watch;           /* of the supervisor; -1: it has ended */
+    int64_t reported_ms; /* when its result was first sent; 0: not yet */
     /* On this link: */
     bool is_start_sent, is_result_sent;
     uint64_t sent_bytes, wanted_bytes; /* of the output stream */
@@ -43,6 +44,7 @@ void held_assign(struct keeper *keeper, const struct link_assign *assign);
 void held_extend(const struct held_list *list, int64_t until_ms);
 void held_cancel(const struct held_list *list, const struct link_cancel *cancel);
 void held_resend(const struct held_list *list, const struct link_output *from);
+void held_probe(struct keeper *keeper, const struct link_attempt *attempt); /* reports it lost unless it is held */
 void held_acknowledge(struct keeper *keeper, const struct link_attempt *attempt);
 
 /* Fills one entry for each running attempt. Pass them to held_handle before the list changes. */

@@ -146,8 +146,10 @@ void held_assign(struct keeper *keeper, const struct link_assign *assign)
     char run[ID_TEXT_SIZE];
     struct error err;
     if (held_find(&keeper->held, &assign->attempt) != NULL ||
-        journal_find(&keeper->journal, &assign->attempt.run, assign->attempt.number) >= 0)
+        journal_find(&keeper->journal, &assign->attempt.run, assign->attempt.number) >= 0) {
+        held_probe(keeper, &assign->attempt);
         return;
+    }
     struct held *held = held_append(&keeper->held);
     if (held == NULL) {
         LOG_ERROR("cannot hold another attempt; the next link asks for it again");

@@ -1,6 +1,7 @@
 /* Decides on JOIN and HELLO. The key that the agent has proved is its identity; the name in HELLO counts for nothing.
  */
 #include <assert.h>
+#include <stdio.h>
 
 #include "hub/hub_internal.h"
 
@@ -58,6 +59,8 @@ void admission_begin(struct hub *hub, struct agent *agent, const struct link_mes
     agent->is_join = message->type == LINK_JOIN;
     agent->heard_ms = hub->now_ms;
     take_hello(agent, &message->hello);
+    memcpy(agent->identity.address, agent->channel->arrival.peer, ACCEPTOR_PEER_SIZE);
+    (void)snprintf(agent->identity.node, sizeof agent->identity.node, "%s", cluster_node_id(hub->config.cluster));
     if (agent->level < LINK_LEVEL - LINK_LEVELS_AHEAD)
         agent_refuse(hub, agent, LINK_REFUSED_LEVEL, "this agent is too old for the cluster; upgrade it");
     else if (!agent->is_join && !keep_open(agent, message->hello.open))
@@ -121,26 +124,37 @@ static void judge_join(struct hub *hub, struct agent *agent)
     }
 }
 
-static bool may_hold_lease(struct hub *hub, uint32_t serial)
-{
-    struct open_host_cursor cursor = {0};
-    struct host_run run;
-    struct error ignored; /* counts as a lease */
-    enum status status;
-    for (int i = 0; (status = state_next_open_host_run(&hub->view, serial, &cursor, &run, &ignored)) == STATUS_OK; i++)
-        if (i == LINK_OPEN_MAX || (run.is_movable && host_run_is_sent(&run)))
-            return true;
-    return status != STATUS_NOT_FOUND;
-}
-
-/* Another boot id means a reboot or a clone. A reboot gets in when the host is lost, or at once on the node that has
- * seen its link end. */
-static bool is_duplicate(struct hub *hub, const struct agent *agent, const struct host_row *row,
+/* Another boot id means a reboot or a clone. It gets in once the old link is known to have ended. */
+static bool is_duplicate(const struct hub *hub, const struct agent *agent, const struct host_row *row,
                          const struct agent *old)
 {
+    bool may_be_elsewhere = !row->is_away && strcmp(row->node, cluster_node_id(hub->config.cluster)) != 0;
     return row->is_up && memcmp(&row->incarnation, &agent->incarnation, HUB_INCARNATION_BOOT_SIZE) != 0 &&
-           (strcmp(row->node, cluster_node_id(hub->config.cluster)) != 0 || (old != NULL && old->stage != AGENT_GONE) ||
-            may_hold_lease(hub, row->serial));
+           (may_be_elsewhere || (old != NULL && old->stage != AGENT_GONE));
+}
+
+/* A machine that has crashed did not close its link. */
+static void probe(struct hub *hub, struct agent *old)
+{
+    if (old == NULL || old->stage != AGENT_SERVED || old->probed_ms != 0)
+        return;
+    old->probed_ms = hub->now_ms;
+    agent_send(hub, old, LINK_PROBE, &(struct link_attempt){.number = 0});
+}
+
+/* Notes what the host's previous link can have sent and granted. That link has ended. */
+static void inherit(const struct hub *hub, struct agent *agent, const struct host_row *row, const struct agent *old)
+{
+    bool is_known = old != NULL && old->number == row->link;
+    bool has_restarted =
+        strcmp(row->node, cluster_node_id(hub->config.cluster)) == 0 && (uint64_t)row->session != hub_session(hub);
+    int64_t sent_ms = is_known        ? old->sent_until_ms
+                      : row->is_away  ? 0
+                      : has_restarted ? hub->started_stamp_ms
+                                      : INT64_MAX;
+    agent->previous = row->link;
+    agent->unsent_after_ms = sent_ms > row->sent_until_ms ? sent_ms : row->sent_until_ms;
+    agent->old_leases_ms = (is_known ? old->heard_ms : hub->now_ms) + LINK_SILENCE_MS;
 }
 
 static void announce(struct hub *hub, struct agent *agent, const struct host_row *row)
@@ -150,8 +164,9 @@ static void announce(struct hub *hub, struct agent *agent, const struct host_row
     memcpy(agent->identity.name, row->name, sizeof row->name);
     agent->changes_ms = old != NULL ? old->changes_ms : 0;
     if (is_duplicate(hub, agent, row, old)) {
+        probe(hub, old);
         agent_refuse(hub, agent, LINK_REFUSED_DUPLICATE,
-                     "the host is connected with another boot id: wait 35s after a reboot; a clone must join anew");
+                     "the host is connected with another boot id: after a reboot, wait; a clone must join anew");
         return;
     }
     if (!agent_may_change(hub, agent)) {
@@ -164,6 +179,7 @@ static void announce(struct hub *hub, struct agent *agent, const struct host_row
     }
     if (old != NULL)
         agent_refuse(hub, old, LINK_REFUSED_SUPERSEDED, "the host has a newer link");
+    inherit(hub, agent, row, old);
     agent->serial = row->serial;
     agent_set_stage(hub, agent, AGENT_ANNOUNCING);
     if (map_put(&hub->by_serial, &agent->serial, sizeof agent->serial, agent, NULL) == STATUS_OK &&

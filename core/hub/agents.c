@@ -51,7 +51,7 @@ static struct agent *agent_new(struct hub *hub, int64_t number)
     agent->number = number;
     while (agent->number == 0)
         random_bytes_secure(&agent->number, sizeof agent->number);
-    agent->opened_ms = agent->heard_ms = hub->now_ms;
+    agent->heard_ms = hub->now_ms;
     if (map_put(&hub->by_number, &agent->number, sizeof agent->number, agent, NULL) != STATUS_OK) {
         free(agent);
         return NULL;
@@ -184,7 +184,9 @@ static void serve(struct hub *hub, struct agent *agent, const struct link_messag
     if (message->type == LINK_BEAT) {
         agent->beat = message->beat;
         agent->heard_ms = hub->now_ms;
+        agent->probed_ms = 0;
         send_lease(hub, agent);
+        attempts_probe(hub, agent);
     } else if (message->type == LINK_REPORT) {
         reports_take(hub, agent, &message->report);
     } else if (message->type == LINK_OUTPUT) {
@@ -221,6 +223,10 @@ void agent_received(void *arg, struct channel *channel, const struct link_messag
 
 void agent_follow_row(struct hub *hub, struct agent *agent, const struct host_row *row)
 {
+    if (row != NULL && !agent->is_up && row->link != agent->previous) { /* admission saw an outdated row */
+        agent->unsent_after_ms = INT64_MAX;
+        agent->old_leases_ms = hub->now_ms + LINK_SILENCE_MS;
+    }
     if (row == NULL)
         agent_refuse(hub, agent, LINK_REFUSED_REMOVED, "an administrator has removed this host");
     else if (row->awaits_replacement || memcmp(row->public_key, agent->identity.public_key, HOST_KEY_SIZE) != 0)
@@ -315,6 +321,11 @@ static void tick(struct hub *hub, struct agent *agent)
             agent_wake(hub, agent);
     } else if (is_newly_away(hub, agent) && agent->place.queue == NULL) {
         agent_wake(hub, agent);
+    } else if (agent->stage == AGENT_SERVED && agent->probed_ms != 0 &&
+               hub->now_ms - agent->probed_ms >= HUB_PROBE_MS && hub->now_ms >= hub->judges_from_ms) {
+        agent_refuse(hub, agent, LINK_REFUSED_ELSEWHERE, "the link did not answer a probe");
+    } else if (agent->stage == AGENT_SERVED && agent->leaves_ms != 0 && hub->now_ms >= agent->leaves_ms) {
+        agent_refuse(hub, agent, LINK_REFUSED_ELSEWHERE, "this node cannot store output; its disk may be full");
     } else if (agent->stage == AGENT_SERVED) {
         if (agent->welcome_version != hub->welcome_version)
             agent_send_welcome(hub, agent, LINK_UPDATE);

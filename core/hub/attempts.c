@@ -139,12 +139,12 @@ static bool supply(struct hub *hub, struct held *held, const struct host_run *ru
     const struct agent *agent = held->agent;
     int64_t start_within_ms = run->latest_start_ms - cluster_now_ms(hub->config.cluster);
     bool has_started = run->phase == HOST_RUNNING || (run->phase == HOST_UNKNOWN && run->started_ms != 0);
-    if (id_compare(&run->incarnation, &agent->incarnation) != 0 || has_started) {
-        bool is_same_boot = memcmp(&run->incarnation, &agent->incarnation, HUB_INCARNATION_BOOT_SIZE) == 0;
-        if (run->is_movable && is_same_boot && hub->now_ms - agent->opened_ms < LINK_SILENCE_MS)
-            return false; /* its supervisor may live until the lease ends */
+    bool is_same_journal = id_compare(&run->incarnation, &agent->incarnation) == 0;
+    if (has_started || (!is_same_journal && held->assigned_stamp_ms <= agent->unsent_after_ms)) {
+        if (run->is_movable && hub->now_ms < agent->old_leases_ms)
+            return false; /* its supervisor, or a clone, may live until the lease ends */
         reports_make(hub, held, RUN_LOST, "the host has restarted or lost its journal; the command may have run");
-    } else if (run->phase == HOST_ASSIGNED && run->cancel == REASON_NONE && start_within_ms > 0) {
+    } else if (is_same_journal && run->phase == HOST_ASSIGNED && run->cancel == REASON_NONE && start_within_ms > 0) {
         return assign(hub, held, run, start_within_ms);
     } else {
         reports_make(hub, held, RUN_PENDING, NULL);
@@ -179,6 +179,18 @@ static bool compare(struct hub *hub, struct held *held)
     else if (!is_sent && run.is_movable)
         cancel(hub, held, REASON_NODE_LOSS);
     return true;
+}
+
+void attempts_probe(struct hub *hub, struct agent *agent)
+{
+    if (agent->attempts.count == 0 || (agent->compared_ms != 0 && hub->now_ms - agent->compared_ms < HUB_COMPARE_MS))
+        return;
+    agent->compared_ms = hub->now_ms;
+    for (struct hub_place *place = agent->attempts.first; place != NULL; place = place->next) {
+        const struct held *held = OWNER_OF(place, held, of_agent);
+        if (held->is_known && held->stage == HELD_OPEN)
+            agent_send(hub, agent, LINK_PROBE, &held->id);
+    }
 }
 
 static void walk(struct hub *hub, struct agent *agent)

@@ -189,12 +189,26 @@ static void on_changes(void *arg, const struct state_changes *changes, struct st
     turn_switch(before);
 }
 
+/* The first leader has brought this node beyond all that an earlier process can have applied. */
+static int64_t newest_stamp_ms(const struct hub *hub)
+{
+    struct state_view view;
+    struct error ignored; /* all attempts count as sent */
+    if (state_view_begin(cluster_state(hub->config.cluster), &view, &ignored) != STATUS_OK)
+        return INT64_MAX;
+    int64_t stamp_ms = view.stamp_ms;
+    state_view_end(&view);
+    return stamp_ms;
+}
+
 static void on_lead(void *arg, bool leading)
 {
     struct hub *hub = arg;
     hub->runner.lead(hub->runner.arg, leading);
-    if (leading && hub->first_led_ms == 0)
+    if (leading && hub->first_led_ms == 0) {
         hub->first_led_ms = read_clock(hub);
+        hub->started_stamp_ms = newest_stamp_ms(hub);
+    }
     hub_keys_changed(hub);
 }
 
@@ -229,6 +243,7 @@ static void on_session_over(void *arg)
     struct hub *hub = arg;
     hub->runner.session_over(hub->runner.arg);
     hub->lease_until_ms = 0;
+    hub->started_stamp_ms = INT64_MAX;
     agents_refuse_all(hub, LINK_REFUSED_ELSEWHERE, "the lease of this node has ended");
 }
 
@@ -253,6 +268,7 @@ enum status hub_new(const struct hub_config *config, struct hub **ret, struct er
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
     }
     hub->config = *config;
+    hub->started_stamp_ms = INT64_MAX;
     hub->runner = runner_ops(config->runner);
     hub->listeners[0] = hub->listeners[1] = -1;
     hub->channels = (struct channels){

@@ -11,6 +11,8 @@ enum {
     HUB_TICK_MS = 250,
     HUB_LEADERLESS_MS = 5000, /* then the node sends its agents elsewhere */
     HUB_AWAY_MS = 2000,       /* after the end of its link a host gets no new runs; a restart is quicker */
+    HUB_PROBE_MS = 3000,      /* for the answer of a link whose host also calls with another boot id */
+    HUB_COMPARE_MS = 60000,   /* between the questions whether an agent still has its attempts */
     HUB_CALLERS_MAX = 2048,   /* connections that are not judged yet, or are joining */
     /* Log entries that one host can cause by hellos and facts: a burst, then one in so many ms. */
     HUB_CHANGES_BURST = 20,
@@ -34,11 +36,17 @@ struct agent {
     struct hub_place due;        /* agent_work has something to do */
     struct channel *channel;     /* NULL: GONE */
     enum agent_stage stage;
-    uint32_t serial; /* of its host; 0: not known yet */
-    int64_t number;  /* `link` in the host's row */
-    int64_t opened_ms, heard_ms, closed_ms;
-    int64_t sent_until_ms; /* a stamp: when the newest attempt that it has sent was assigned */
-    int64_t changes_ms;    /* see agent_may_change */
+    uint32_t serial;  /* of its host; 0: not known yet */
+    int64_t number;   /* `link` in the host's row */
+    int64_t previous; /* `link` in the row that admitted it */
+    int64_t heard_ms, closed_ms;
+    int64_t sent_until_ms;   /* a stamp: when the newest attempt that it has sent was assigned */
+    int64_t unsent_after_ms; /* a stamp: earlier links have sent no attempt that was assigned later */
+    int64_t old_leases_ms;   /* by then the leases of earlier links have ended */
+    int64_t probed_ms;       /* of a probe that no beat has answered; 0: none */
+    int64_t compared_ms;     /* see attempts_probe; 0: never */
+    int64_t leaves_ms;       /* then it is sent elsewhere, because this node cannot store its output; 0: no */
+    int64_t changes_ms;      /* see agent_may_change */
     struct link_beat beat;
     struct hub_queue attempts;
     struct buffer open; /* of its HELLO, until that is accepted: a stranger must not cost the work on them */
@@ -61,6 +69,7 @@ enum attempt_stage {
     HELD_OPEN,
     HELD_FETCHING, /* it has a result, and its output is missing or not stored */
     HELD_STORING,
+    HELD_UNSTORED,  /* that has failed; the agent keeps result and output for its next link */
     HELD_REPORTING, /* its result is in the lane */
     HELD_DONE,
 };
@@ -77,6 +86,7 @@ struct held {
     bool is_started; /* this link has reported it, so the state knows where its output is */
     bool is_cancelled;
     bool has_output, is_output_broken; /* has_output: open in the runner, or stored */
+    bool is_overdue;                   /* its result has waited too long for a node that stores the output */
     uint64_t output_size, stream_size;
     int64_t assigned_stamp_ms; /* as cluster_now_ms; 0: not known */
     int64_t progress_ms;       /* while FETCHING */
@@ -121,9 +131,10 @@ struct hub {
     struct cached_assignment assignment;
     struct state_view view; /* open during a step of work */
     int64_t now_ms, ticked_ms;
-    int64_t led_ms;         /* when this node last had a leader */
-    int64_t judges_from_ms; /* after a stall of this node, unread beats may wait */
-    int64_t lease_until_ms; /* of this node; 0: none */
+    int64_t led_ms;           /* when this node last had a leader */
+    int64_t judges_from_ms;   /* after a stall of this node, unread beats may wait */
+    int64_t lease_until_ms;   /* of this node; 0: none */
+    int64_t started_stamp_ms; /* links of earlier sessions have sent no attempt that was assigned later */
 
     /* setup.c */
     struct hub_place setup; /* in its lane: the state may lack something */
@@ -174,6 +185,7 @@ struct held *held_add(struct agent *agent, const struct link_attempt *id); /* fi
 void held_free(struct hub *hub, struct held *held);
 void attempts_changed(struct hub *hub, const struct state_change *change);
 void attempts_work(struct hub *hub, struct agent *agent);
+void attempts_probe(struct hub *hub, struct agent *agent); /* after a beat */
 void attempts_forget_assignment(struct hub *hub);
 
 /* reports.c */

@@ -3,11 +3,14 @@
 #include <stdlib.h>
 
 #include "base/codec.h"
+#include "base/encoding.h"
 #include "hub/hub_internal.h"
 
 enum {
     FETCH_PATIENCE_MS = 30 * 1000, /* without a further piece of output; then the result goes on with what there is */
-    OUTPUTS_LIVE_MAX = 64,         /* of running attempts of one agent */
+    STORE_PATIENCE_MS = 30 * 1000, /* for a node that can store the output; less than HOST_GRACE_MS */
+    STORE_AGAIN_MS = 3000,
+    OUTPUTS_LIVE_MAX = 64, /* of running attempts of one agent */
     BATCH_TEXTS_MAX = 256 * 1024,
 };
 
@@ -64,6 +67,31 @@ static void propose(struct hub *hub, struct held *held, bool is_stored)
     lane_add(hub, LANE_REPORT, &held->place);
 }
 
+/* The note replaces the end of the head, where the missing text begins. */
+static void note_loss(struct held *held)
+{
+    static const char note[] = "\n[chronos: the rest is lost; for 30s no node could store it: disk full or too slow]\n";
+    const struct bytes head = held->report.output_head;
+    if (!held->report.output_truncated || head.size < sizeof note)
+        return;
+    char *text = held->texts + held->report.error.size;
+    size_t kept = utf8_cut(text, head.size, head.size - (sizeof note - 1));
+    memcpy(text + kept, note, sizeof note - 1);
+    held->report.output_head.size = kept + sizeof note - 1;
+}
+
+static void take_store_failure(struct hub *hub, struct held *held)
+{
+    if (held->is_overdue) {
+        note_loss(held);
+        propose(hub, held, false);
+        return;
+    }
+    held->stage = HELD_UNSTORED;
+    if (held->agent->leaves_ms == 0)
+        held->agent->leaves_ms = hub->now_ms + STORE_AGAIN_MS;
+}
+
 static void on_stored(void *arg, uint64_t number, bool is_stored)
 {
     struct hub *hub = arg;
@@ -71,16 +99,20 @@ static void on_stored(void *arg, uint64_t number, bool is_stored)
     if (agent == NULL || agent->stage != AGENT_SERVED)
         return;
     agent->is_storing = false;
-    for (struct hub_place *place = agent->attempts.first; place != NULL; place = place->next)
-        if (OWNER_OF(place, held, of_agent)->stage == HELD_STORING)
-            propose(hub, OWNER_OF(place, held, of_agent), is_stored);
+    for (struct hub_place *place = agent->attempts.first; place != NULL; place = place->next) {
+        struct held *held = OWNER_OF(place, held, of_agent);
+        if (held->stage == HELD_STORING && is_stored)
+            propose(hub, held, true);
+        else if (held->stage == HELD_STORING)
+            take_store_failure(hub, held);
+    }
     agent_wake(hub, agent);
 }
 
 void reports_store(struct hub *hub, struct held *held)
 {
     struct agent *agent = held->agent;
-    struct error ignored; /* the result says that the output is not stored */
+    struct error ignored; /* the cluster logs a full disk */
     struct id id = host_output_id(&held->id.run, agent->serial);
     agent->has_waiting = true;
     if (agent->is_storing || (held->output_size < held->stream_size && !held->is_output_broken &&
@@ -92,6 +124,8 @@ void reports_store(struct hub *hub, struct held *held)
                                                      (uint64_t)agent->number, &ignored) == STATUS_OK;
     if (agent->is_storing)
         held->stage = HELD_STORING;
+    else if (held->has_output)
+        take_store_failure(hub, held);
     else
         propose(hub, held, false);
 }
@@ -166,6 +200,7 @@ static void take_result(struct hub *hub, struct held *held, const struct link_re
         return;
     }
     held->stage = HELD_FETCHING;
+    held->is_overdue = message->waited_ms >= STORE_PATIENCE_MS;
     held->progress_ms = hub->now_ms;
     if (held->output_size < held->stream_size && !held->is_output_broken)
         agent_send(hub, held->agent, LINK_RESEND, &(struct link_output){held->id, .offset = held->output_size});

@@ -58,16 +58,27 @@ static const struct field output_fields[] = {
     {0},
 };
 static const struct field report_fields[] = {
-    FIELD(RAW, link_report, report.execution),         FIELD(NUMBER, link_report, report.attempt),
-    FIELD(NUMBER, link_report, report.kind),           FIELD(NUMBER, link_report, report.started_ms),
-    FIELD(NUMBER, link_report, report.duration_ms),    FIELD(NUMBER, link_report, report.outcome),
-    FIELD(NUMBER, link_report, report.reason),         FIELD(NUMBER, link_report, report.retry),
-    FIELD(NUMBER, link_report, report.retry_after_ms), FIELD(NUMBER, link_report, report.exit_code),
-    FIELD(NUMBER, link_report, report.term_signal),    FIELD(NUMBER, link_report, report.status_code),
-    FIELD(BYTES, link_report, report.error),           FIELD(BYTES, link_report, report.output_head),
-    FIELD(BYTES, link_report, report.output_tail),     FIELD(NUMBER, link_report, report.output_bytes),
-    FIELD(BOOL, link_report, report.output_truncated), FIELD(RAW, link_report, report.output_digest),
-    FIELD(NUMBER, link_report, stream_bytes),          {0},
+    FIELD(RAW, link_report, report.execution),
+    FIELD(NUMBER, link_report, report.attempt),
+    FIELD(NUMBER, link_report, report.kind),
+    FIELD(NUMBER, link_report, report.started_ms),
+    FIELD(NUMBER, link_report, report.duration_ms),
+    FIELD(NUMBER, link_report, report.outcome),
+    FIELD(NUMBER, link_report, report.reason),
+    FIELD(NUMBER, link_report, report.retry),
+    FIELD(NUMBER, link_report, report.retry_after_ms),
+    FIELD(NUMBER, link_report, report.exit_code),
+    FIELD(NUMBER, link_report, report.term_signal),
+    FIELD(NUMBER, link_report, report.status_code),
+    FIELD(BYTES, link_report, report.error),
+    FIELD(BYTES, link_report, report.output_head),
+    FIELD(BYTES, link_report, report.output_tail),
+    FIELD(NUMBER, link_report, report.output_bytes),
+    FIELD(BOOL, link_report, report.output_truncated),
+    FIELD(RAW, link_report, report.output_digest),
+    FIELD(NUMBER, link_report, stream_bytes),
+    FIELD(NUMBER, link_report, waited_ms),
+    {0},
 };
 static const struct field welcome_fields[] = {
     FIELD(NUMBER, link_welcome, level),   FIELD(TEXT, link_welcome, node),
@@ -131,6 +142,7 @@ static struct form form_of(unsigned type)
     case LINK_CANCEL:
         return FORM(cancel);
     case LINK_ACK:
+    case LINK_PROBE:
         return FORM(ack);
     default:
         return (struct form){0};

@@ -54,6 +54,7 @@ enum link_type {
     LINK_CANCEL = 70,  /* cancel */
     LINK_RESEND = 71,  /* output, without data */
     LINK_ACK = 72,     /* ack */
+    LINK_PROBE = 73,   /* probe */
 };
 
 struct link_attempt {
@@ -98,6 +99,7 @@ struct link_report {
     /* Kind STARTED, FINISHED or RELEASED. `session` is not sent. */
     struct run_report report;
     uint64_t stream_bytes; /* FINISHED: size of the output stream, if a node must store it; else 0 */
+    int64_t waited_ms;     /* since the agent first sent this result, on any link */
 };
 
 struct link_welcome {
@@ -172,6 +174,7 @@ struct link_message {
         struct link_assign assign;
         struct link_cancel cancel;
         struct link_attempt ack;
+        struct link_attempt probe; /* number 0: asks for a BEAT. Otherwise an agent that lacks it reports it lost */
     };
 };
 

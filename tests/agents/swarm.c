@@ -24,7 +24,7 @@ static const char usage[] =
     "  --claim NAME      the name in HELLO\n"
     "  --level N         the feature level in HELLO\n"
     "Lines on standard input, for all hosts:\n"
-    "  finish | hold on|off | drop | deaf | garbage | flood beats|reports|facts|off | report RUN ATTEMPT\n";
+    "  finish | hold on|off | drop | forget | deaf | garbage | flood beats|reports|facts|off | report RUN ATTEMPT\n";
 
 enum { PRINT_EVERY_MS = 50, CALLS_AT_ONCE = 64 };
 
@@ -134,6 +134,8 @@ static void obey(struct swarm_host *host, const char *line)
         swarm_host_close(&swarm, host);
     else if (strncmp(line, "hold ", 5) == 0)
         swarm.holds = strcmp(line + 5, "on") == 0;
+    else if (strcmp(line, "forget") == 0 && host->is_up)
+        swarm_host_forget(host);
     else if (strcmp(line, "deaf") == 0)
         swarm.is_deaf = true;
     else if (strcmp(line, "garbage") == 0 && host->is_up)

@@ -47,6 +47,7 @@ void swarm_host_events(struct swarm *swarm, struct swarm_host *host, uint32_t ev
 void swarm_host_flush(struct swarm *swarm, struct swarm_host *host);
 void swarm_host_close(struct swarm *swarm, struct swarm_host *host);  /* and calls again */
 void swarm_host_finish(struct swarm *swarm, struct swarm_host *host); /* ends all its attempts */
+void swarm_host_forget(struct swarm_host *host);                      /* its attempts, and beats */
 void swarm_host_report(const struct swarm *swarm, struct swarm_host *host, const struct held_attempt *held);
 
 #endif

@@ -130,6 +130,12 @@ void swarm_host_finish(struct swarm *swarm, struct swarm_host *host)
     }
 }
 
+void swarm_host_forget(struct swarm_host *host)
+{
+    buffer_clear(&host->attempts);
+    link_encode(LINK_BEAT, &(struct link_beat){.now_boot_ms = swarm_now_ms()}, &host->plain);
+}
+
 static void flood(struct swarm *swarm, struct swarm_host *host)
 {
     for (int i = 0; i < FLOOD_AT_ONCE; i++) {
@@ -252,6 +258,15 @@ static void on_message(struct swarm *swarm, struct swarm_host *host, const struc
         swarm->counts.acknowledged++;
         *held = all[count - 1];
         host->attempts.size -= sizeof *held;
+    } else if (m->type == LINK_PROBE && m->probe.number == 0) {
+        link_encode(LINK_BEAT, &(struct link_beat){.now_boot_ms = swarm_now_ms()}, &host->plain);
+    } else if (m->type == LINK_PROBE && find(host, &m->probe) == NULL) {
+        struct link_report lost = {.report = {.execution = m->probe.run,
+                                              .attempt = m->probe.number,
+                                              .kind = REPORT_FINISHED,
+                                              .outcome = RUN_LOST,
+                                              .exit_code = -1}};
+        link_encode(LINK_REPORT, &lost, &host->plain);
     } else if (m->type == LINK_REFUSAL) {
         swarm->counts.refused++;
         if (swarm->is_verbose)

@@ -102,10 +102,47 @@ class OneNode(TestCase):
         self.assertEqual((hasty["hosts"]["skipped"], hasty["reason"]), (1, "host_absent"))
         self.assertEqual(host(self.node, "stop-1")["status"], "away")
         self.assertEqual(self.node.get(f"/api/v1/executions/{sent}").json["status"], "running")
-        with Swarm(word, prefix="stop-", joined=True, boot="other", once=True) as rebooted:
-            rebooted.event("refusal", code="duplicate")  # the lease still counts
-        with Swarm(word, prefix="stop-", joined=True):
+        with Swarm(word, prefix="stop-", joined=True, boot="other") as rebooted:
             self.assertEqual(self.node.ended(patient)["status"], "success")
+            self.assertEqual(rebooted.counts["refused"], 0)
+            self.assertEqual(self.node.execution(sent)["status"], "running")  # the lease still counts
+
+    def test_a_crashed_machine_is_back_when_its_old_link_does_not_answer(self):
+        word = token(self.node, "crash")
+        with Swarm(word, prefix="crash-", once=True) as before:
+            before.reach(up=1).order("deaf")
+            with Swarm(word, prefix="crash-", joined=True, boot="other") as after:
+                after.reach(20, up=1).event("refusal", code="duplicate")
+
+    def test_a_run_that_was_assigned_during_a_quick_reboot_is_not_lost(self):
+        word = token(self.node, "quick")
+        with Swarm(word, prefix="quick-") as swarm:
+            swarm.reach(up=1)
+        self.node.create(name="quick", schedule="@manually", command="true", placement={"hosts": ["quick-1"]})
+        run = self.node.trigger("quick")["id"]
+        with Swarm(word, prefix="quick-", joined=True, boot="other"):
+            self.assertEqual(self.node.ended(run)["status"], "success")
+
+    def test_an_attempt_that_a_linked_agent_lacks_is_lost(self):
+        with Swarm(token(self.node, "lack"), prefix="lack-", hold=True) as swarm:
+            swarm.reach(up=1)
+            run = run_on(self.node, "lack", "lack-1")
+            swarm.reach(assigned=1).order("forget")
+            self.assertEqual(self.node.ended(run)["status"], "lost")
+            self.assertEqual(swarm.counts["links"], 1)
+
+    def test_each_join_is_in_the_audit_log(self):
+        def joins():
+            return [(row["target"]["name"], row["after"], row["address"], row["node_id"])
+                    for row in self.node.get("/api/v1/audit?action=host.join").json["entries"] if row["target"]["name"].startswith("seen-")]
+        word = token(self.node, "seen")
+        for _ in range(2):  # a repeat changes nothing
+            with Swarm(word, prefix="seen-", hosts=3) as swarm:
+                swarm.reach(up=3)
+        self.assertCountEqual(joins(), [(f"seen-{n}", {"token": "seen", "replaces": False}, "127.0.0.1", "node-1") for n in (1, 2, 3)])
+        with Swarm(self.node.post("/api/v1/hosts/seen-1/replace").json["token"], prefix="seen-", key="new") as swarm:
+            swarm.reach(up=1)
+        self.assertEqual([name for name, after, *_ in joins() if after["replaces"]], ["seen-1"])
 
     def test_the_key_names_the_host_and_is_bound_to_its_machine(self):
         word = token(self.node, "id")
@@ -250,6 +287,18 @@ class Crowd(TestCase):
                 caller.sendall(b"\x16\x03\x01"[:number % 4])
             with Swarm(word, prefix="web-") as swarm:
                 swarm.reach(up=1)
+
+
+class Restart(TestCase):
+    def test_a_run_that_was_assigned_after_node_and_host_have_rebooted_is_not_lost(self):
+        with Node(config=LISTENS) as node:
+            word = token(node, "web")
+            with Swarm(word, prefix="web-", once=True) as swarm:
+                swarm.reach(up=1)
+                node.kill9()
+            run = run_on(node.start(), "web", "web-1")
+            with Swarm(word, prefix="web-", joined=True, boot="other", address=agents_address(node)):
+                self.assertEqual(node.ended(run)["status"], "success")
 
 
 class Copies(TestCase):

@@ -1,0 +1,66 @@
+# ctest: once release
+"""A real agent, and a node that cannot store output or has forgotten a result. One case waits for the real 30 seconds."""
+import shutil
+import signal
+import unittest
+
+from harness import DEADLINE_S, Node, wait_for
+from members import free_port
+from test_agent import AgentCase
+
+
+class Keeps(AgentCase):
+    def setUp(self):
+        self.node = Node(config=f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\nexecutors: {{shell: {{}}}}\n')
+        self.addCleanup(self.node.close)
+        self.node.start()
+        self.web = self.agent("web-1").start()
+
+    def restart(self, min_free):
+        self.node.stop()
+        self.node.environment["CHRONOS_STORAGE_MIN_FREE"] = f"{min_free >> 20}MiB"
+        self.node.start()
+
+    def end_on_a_full_node(self):
+        gate = self.gate(self.web)
+        run = self.begin("web-1", gate.command + "; seq 10000")
+        gate.wait_start()
+        self.restart(2 * shutil.disk_usage(self.node.work).free)
+        wait_for(lambda: "disk low" in self.node.log(), "the disk to count as full")
+        gate.open()
+        wait_for(lambda: "cannot store output" in self.web.log(), "the node to send the agent away")
+        return run
+
+    def test_output_stays_on_the_host_until_the_node_has_space(self):
+        run = self.end_on_a_full_node()
+        self.restart(16 << 20)
+        self.finish(run, "success")
+        self.assertTrue(self.output(run) == "before\nafter\n" + "".join(f"{i}\n" for i in range(1, 10001)))
+
+    def test_the_run_says_that_its_output_is_lost(self):
+        run = self.end_on_a_full_node()
+        wait_for(lambda: self.node.execution(run)["status"] == "success", "the result", 30 + DEADLINE_S)
+        self.assertIn("no node could store it", self.output(run))
+
+    def test_an_attempt_that_the_host_has_closed_is_lost_and_does_not_start_again(self):
+        gate, older = self.gate(self.web), self.node.work / "older"
+        self.web.process.send_signal(signal.SIGSTOP)
+        try:
+            run = self.begin("web-1", gate.command)
+            self.node.kill9()
+        finally:
+            self.web.process.send_signal(signal.SIGCONT)
+        shutil.copytree(self.node.data_dir, older, ignore=shutil.ignore_patterns("*.sock"))
+        self.node.start()
+        gate.open()
+        self.finish(run, "success")
+        wait_for(lambda: self.web.status()["runs"][0]["reported"], "the acknowledgement")
+        self.node.kill9()
+        self.node.data_dir = older
+        self.node.start()
+        self.assertIn("no longer has this attempt", self.finish(run, "lost")["error"])
+        self.assertEqual(len(gate.pids()), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
