@@ -1,6 +1,6 @@
 #include "agent/arguments.h"
 
-#include "agent/system.h"
+#include "agent/text.h"
 #include "base/json.h"
 
 const char agent_usage[] =

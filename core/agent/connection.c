@@ -4,7 +4,11 @@
 #include <stdlib.h>
 #include <sys/utsname.h>
 
+#include "agent/clocks.h"
 #include "agent/keeper.h"
+#include "agent/machine.h"
+#include "agent/text.h"
+#include "base/service_manager.h"
 
 /* Timeouts. A host with a lease gives a node less time, so that it can try another before the lease ends. */
 static const struct patience {
@@ -59,7 +63,7 @@ static void tell_service(const char *what, const char *detail)
 {
     char line[ERROR_MESSAGE_SIZE + 64];
     (void)snprintf(line, sizeof line, "STATUS=%s %s", what, detail);
-    service_notify(line);
+    (void)service_manager_tell(line);
 }
 
 /* Logs a trouble when its kind changes, so that a long outage does not fill the log. */

@@ -7,8 +7,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "agent/clocks.h"
 #include "agent/dial.h"
 #include "agent/keeper.h"
+#include "agent/sockets.h"
 
 enum { REQUEST_MS = 5000, ANSWER_MS = 20 * 1000, ANSWER_MAX = 64 << 10, BACKLOG = 16, RUNS_SHOWN = 10 };
 

@@ -10,8 +10,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "agent/clocks.h"
 #include "agent/proxy.h"
-#include "agent/system.h"
+#include "agent/sockets.h"
 #include "base/id.h"
 
 enum { ADDRESSES_MAX = 16, CONNECT_MIN_MS = 1500 /* for each address: one SYN may be lost */ };

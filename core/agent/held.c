@@ -4,7 +4,9 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
+#include "agent/clocks.h"
 #include "agent/keeper.h"
+#include "agent/sockets.h"
 #include "agent/supervisor/supervisor.h"
 
 /* A short run ends before the first look, and costs one report. A silent one is looked at less and less. */

@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "agent/clocks.h"
 #include "agent/keeper.h"
 #include "agent/supervisor/supervisor.h"
+#include "agent/text.h"
 
 /* Slots are made ahead of need, so that so many runs start on a full disk. */
 enum { SPARE_SLOTS = 8, SLOTS_MAX = 2 * LINK_OPEN_MAX };

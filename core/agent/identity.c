@@ -1,5 +1,8 @@
 #include "agent/identity.h"
 
+#include "agent/machine.h"
+#include "agent/sockets.h"
+#include "agent/text.h"
 #include "base/encoding.h"
 #include "base/file.h"
 

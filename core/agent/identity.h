@@ -2,7 +2,7 @@
 #ifndef CHRONOS_AGENT_IDENTITY_H
 #define CHRONOS_AGENT_IDENTITY_H
 
-#include "agent/system.h"
+#include "agent/machine.h"
 #include "link/message.h"
 
 enum { IDENTITY_SOCKET_SIZE = 108 };

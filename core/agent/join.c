@@ -9,9 +9,14 @@
 #include <unistd.h>
 
 #include "agent/control.h"
+#include "agent/exit.h"
 #include "agent/join_call.h"
 #include "agent/join_token.h"
 #include "agent/journal.h"
+#include "agent/machine.h"
+#include "agent/sockets.h"
+#include "agent/text.h"
+#include "agent/user.h"
 
 #define LOCAL_SOCKET "/run/chronos/agents.sock"
 

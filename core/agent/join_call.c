@@ -2,7 +2,11 @@
 
 #include <stdio.h>
 
+#include "agent/clocks.h"
 #include "agent/connection.h"
+#include "agent/exit.h"
+#include "agent/sockets.h"
+#include "agent/text.h"
 
 enum { CONNECT_MS = 5000, HANDSHAKE_MS = 10 * 1000, CALL_MS = 60 * 1000 };
 

@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "agent/system.h"
 #include "base/encoding.h"
 
 #define PREFIX "chronos1_"

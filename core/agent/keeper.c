@@ -9,6 +9,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "agent/clocks.h"
+#include "agent/exit.h"
+#include "agent/machine.h"
+#include "agent/sockets.h"
+#include "agent/text.h"
+#include "base/service_manager.h"
+
 enum { AT_SIGNALS, AT_LINK, AT_CONTROL, AT_HELD };
 
 void keeper_reload(struct keeper *keeper)
@@ -90,10 +97,10 @@ static bool wait_and_handle(struct keeper *keeper, int64_t until_ms)
 
 static void loop(struct keeper *keeper)
 {
-    int64_t watchdog_ms = service_watchdog_ms(), feed_ms = watchdog_ms > 0 ? 0 : INT64_MAX;
+    int64_t watchdog_ms = service_manager_feed_ms(), feed_ms = watchdog_ms > 0 ? 0 : INT64_MAX;
     do {
         if (boottime_ms() >= feed_ms) {
-            service_notify("WATCHDOG=1");
+            (void)service_manager_tell("WATCHDOG=1");
             feed_ms = boottime_ms() + watchdog_ms;
         }
     } while (wait_and_handle(keeper, earlier(work(keeper), feed_ms)));
@@ -123,9 +130,11 @@ static int run(struct keeper *keeper)
         return complain(err.code == STATUS_CORRUPT ? AGENT_EXIT_CONFIG : AGENT_EXIT_FAILED, "%s", err.message);
     LOG_INFO("agent started", LOG_STRING("host", keeper->identity.name), LOG_STRING("version", CHRONOS_VERSION),
              LOG_U64("open_attempts", keeper->held.count), LOG_BOOL("paused", keeper->journal.is_paused));
-    service_notify("READY=1\nSTATUS=connecting");
+    (void)service_manager_open();
+    (void)service_manager_tell("READY=1\nSTATUS=connecting");
     loop(keeper);
-    service_notify("STOPPING=1");
+    (void)service_manager_tell("STOPPING=1");
+    service_manager_close();
     LOG_INFO("agent stopped; running commands continue", LOG_U64("running", held_running(&keeper->held)));
     return AGENT_EXIT_OK;
 }

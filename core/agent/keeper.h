@@ -12,6 +12,7 @@
 #include "agent/control.h"
 #include "agent/held.h"
 #include "agent/journal.h"
+#include "agent/machine.h"
 #include "agent/paths.h"
 
 struct keeper {

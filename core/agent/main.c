@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "agent/exit.h"
 #include "agent/join.h"
 #include "agent/keeper.h"
 #include "agent/status.h"

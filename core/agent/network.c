@@ -9,8 +9,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "agent/clocks.h"
 #include "agent/dial.h"
-#include "agent/system.h"
+#include "agent/exit.h"
+#include "agent/sockets.h"
+#include "agent/text.h"
+#include "agent/user.h"
 #include "link/session.h"
 
 enum { PIECE_SIZE = 16 << 10, BUFFER_MAX = 256 << 10, FLUSH_MS = 5000 };

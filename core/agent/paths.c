@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/system.h"
+#include "agent/text.h"
 
 #define DEFAULT_DATA_DIR "/var/lib/chronos-agent"
 

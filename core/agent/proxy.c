@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "agent/system.h"
+#include "agent/text.h"
 #include "base/encoding.h"
 
 static void percent_decode(const char *at, const char *end, char *out)

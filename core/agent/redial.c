@@ -1,5 +1,7 @@
 #include "agent/redial.h"
 
+#include "agent/text.h"
+
 enum { SHUFFLED_MAX = 64, NEXT_ADDRESS_MS = 100, FIRST_WAIT_MS = 1000, DOUBLINGS_MAX = 12 };
 
 void redial_init(struct redial *redial, uint64_t seed)

@@ -4,7 +4,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/system.h"
+#include "agent/text.h"
+#include "agent/user.h"
 #include "base/file.h"
 #include "base/nearest.h"
 #include "yaml/read.h"

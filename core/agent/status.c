@@ -4,9 +4,12 @@
 #include <stdlib.h>
 
 #include "agent/control.h"
+#include "agent/exit.h"
 #include "agent/identity.h"
 #include "agent/journal.h"
 #include "agent/settings.h"
+#include "agent/sockets.h"
+#include "agent/text.h"
 #include "base/clock.h"
 
 enum { CLOCK_SKEW_SHOWN_MS = 5000 };

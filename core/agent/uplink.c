@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include "agent/dial.h"
+#include "agent/sockets.h"
+#include "agent/text.h"
 
 enum {
     READ_SIZE = 16 << 10,

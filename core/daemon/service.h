@@ -1,11 +1,7 @@
-/* Reports the state of the node to the service manager and feeds its watchdog: the protocol of sd_notify(3), datagrams
- * with lines "NAME=value" to the Unix socket $NOTIFY_SOCKET. Does nothing without that variable. Implemented here
- * because libsystemd would be a large dependency for four lines of text. Loop thread. */
+/* Reports the state of the node to the service manager, if there is one, and feeds its watchdog. Loop thread. */
 #ifndef CHRONOS_DAEMON_SERVICE_H
 #define CHRONOS_DAEMON_SERVICE_H
 
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <uv.h>
 
 #include "cluster/cluster.h"
@@ -20,15 +16,11 @@ enum {
 };
 
 struct service {
-    int fd; /* -1: not used */
-    struct sockaddr_un address;
-    socklen_t address_size;
-    uint64_t watchdog_ms; /* 0: no watchdog */
     uint64_t started_ms;
     struct cluster *cluster;
     const struct hub *hub;
     uv_timer_t timer;
-    bool is_ready, is_stopping;
+    bool is_used, is_ready, is_stopping;
 };
 
 /* Reports READY when the node is ready, or after SERVICE_READY_WAIT_MS; then feeds the watchdog while the loop runs.

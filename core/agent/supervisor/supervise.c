@@ -10,10 +10,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "agent/clocks.h"
 #include "agent/supervisor/session.h"
 #include "agent/supervisor/setup.h"
 #include "agent/supervisor/spool.h"
-#include "agent/system.h"
 #include "base/limits.h"
 #include "base/logging.h"
 #include "execute/dispatcher.h"
