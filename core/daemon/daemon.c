@@ -1,7 +1,5 @@
 #include "daemon/daemon.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -10,74 +8,26 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "api/api.h"
-#include "backup/executor.h"
 #include "base/address.h"
 #include "base/logging.h"
 #include "base/zoneinfo.h"
 #include "cluster/cluster.h"
 #include "cluster/members.h"
-#include "cluster/node.h"
 #include "daemon/bus_error.h"
 #include "daemon/crash_handlers.h"
 #include "daemon/drill.h"
-#include "daemon/job_review.h"
-#include "daemon/scheduler_loading.h"
-#include "daemon/leader.h"
-#include "daemon/plugins.h"
+#include "daemon/log_output.h"
+#include "daemon/node_internal.h"
 #include "daemon/references.h"
-#include "daemon/service.h"
-#include "daemon/starting.h"
-#include "daemon/shutdown_handover.h"
+#include "daemon/reload.h"
 #include "daemon/startup_checks.h"
 #include "daemon/store_shrink.h"
-#include "daemon/turn_watch.h"
-#include "daemon/zone_watch.h"
-#include "http/http.h"
+#include "daemon/warnings.h"
 #include "execute/crash_notes.h"
-#include "hub/node.h"
 #include "run/run.h"
 #include "scheduler/scheduler.h"
-#include "state/level.h"
-#include "trace/trace.h"
 
-enum { WARN_INSECURE_MS = 60 * 60 * 1000, DRILL_LOOK_MS = 20, LOCAL_AGENTS_MAX = 64 };
-
-/* The parts start in the order of these members and stop in reverse order. */
-struct node {
-    const struct config *config;
-    const struct config_sources *sources;
-    struct config *reloaded; /* the newest that SIGHUP has read; NULL: none */
-    struct daemon_restore restore;
-    const struct clock *clock;
-    uv_loop_t loop;
-    struct plugins plugins;
-    struct cluster_config cluster_config;
-    struct cluster *cluster;
-    struct scheduler *scheduler;
-    struct backup_config backup;
-    struct leader leader;
-    struct shutdown_handover handover;
-    struct trace *trace; /* NULL: tracing.otlp_endpoint is not set */
-    struct runner *runner;
-    struct hub *hub;
-    struct api *api;
-    struct http_server *server;
-    uv_signal_t terminate, interrupt, hangup;
-    uv_timer_t insecure, drill;
-    struct service service;
-    struct starting starting;
-    struct zone_watch zone_watch;
-    struct job_review job_review;
-    struct scheduler_loading scheduler_loading;
-    struct turn_watch turn_watch;
-    struct tls_files raft_tls;
-    struct tokens *tokens; /* until the API takes ownership */
-    struct keyring *keys;  /* of secret variables */
-    struct daemon_end end;
-    const char *aside; /* DAEMON_BEGINS_ANEW: why the content of the data directory is moved aside */
-    bool stopping;
-};
+enum { DRILL_LOOK_MS = 20, LOCAL_AGENTS_MAX = 64 };
 
 /* --- stopping: wait for the runs, then stop the cluster, then close the server --- */
 
@@ -181,291 +131,16 @@ static void on_second(void *arg)
     begin_stopping(node);
 }
 
-/* --- logging --- */
-
-static int open_log_file(const char *path, struct error *err)
-{
-    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0640);
-    if (fd < 0)
-        (void)error_set_errno(err, STATUS_IO, errno, "logging.output: open %s", path);
-    return fd;
-}
-
-/* Opens the terminal again, so that non-blocking mode does not affect the shell. */
-static int open_terminal(int fd)
-{
-    char path[32];
-    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    int own = open(path, O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-    return own >= 0 ? own : fd;
-}
-
-/* The descriptor of the log file. It stays the same when the file is reopened, so that no line is lost. */
-static int log_fd = -1;
-
-static enum status open_log(const struct config *config, struct error *err)
-{
-    const char *output = config->logging.output;
-    int fd = strcmp(output, "stdout") == 0 ? STDOUT_FILENO : STDERR_FILENO;
-    if (strcmp(output, "stdout") != 0 && strcmp(output, "stderr") != 0)
-        fd = log_fd = open_log_file(output, err);
-    if (fd < 0)
-        return STATUS_IO;
-    if (isatty(fd)) /* a stopped terminal must not stop the node: lines that do not fit are dropped and counted */
-        fd = open_terminal(fd);
-    log_setup(config->logging.level, config->logging.format, fd);
-    return STATUS_OK;
-}
-
-static enum status reopen_log(const struct config *config, struct error *err)
-{
-    if (log_fd < 0)
-        return STATUS_OK;
-    int fd = open_log_file(config->logging.output, err);
-    if (fd < 0)
-        return STATUS_IO;
-    int replaced = dup3(fd, log_fd, O_CLOEXEC);
-    (void)close(fd); /* nothing was written through this descriptor */
-    return replaced >= 0 ? STATUS_OK : error_set_errno(err, STATUS_IO, errno, "logging.output: replace the descriptor");
-}
-
-/* --- reloading --- */
-
-/* Blocks while it reads one small file. */
-static void reload_tokens(struct node *node)
-{
-    struct tokens *tokens;
-    struct error err;
-    if (node->config->auth.tokens_file == NULL || !node->config->auth.enabled || node->stopping)
-        return;
-    if (checks_read_tokens(node->config, &tokens, &err) != STATUS_OK) {
-        LOG_ERROR("the tokens cannot be reloaded; the old ones stay valid until the file is fixed and the node gets "
-                  "a SIGHUP",
-                  LOG_ERROR_FIELD(&err));
-        return;
-    }
-    LOG_INFO("tokens reloaded", LOG_INT("count", tokens_count(tokens)));
-    api_set_tokens(node->api, tokens);
-}
-
-/* Only a warning: it does not matter where only one user exists, such as in a container. */
-static void warn_of_open_key(const char *path)
-{
-    struct stat file;
-    if (path != NULL && stat(path, &file) == 0 && (file.st_mode & S_IROTH) != 0)
-        LOG_WARN("insecure: every user of this machine can read the private key of the node links",
-                 LOG_STRING("file", path), LOG_HINT("chmod 640, with the group of the node"));
-}
-
-static void warn_of_open_secret_keys(const char *path)
-{
-    struct stat file;
-    if (path != NULL && stat(path, &file) == 0 && (file.st_mode & S_IROTH) != 0)
-        LOG_WARN("insecure: every user of this machine can read the keys of secret variables", LOG_STRING("file", path),
-                 LOG_HINT("chmod 640, with the group of the node"));
-}
-
-static void reload_secret_keys(const struct node *node)
-{
-    const char *path = node->config->secrets.key_file;
-    struct error err;
-    if (path == NULL)
-        return;
-    if (keyring_load(node->keys, path, &err) != STATUS_OK)
-        LOG_ERROR("secrets.key_file cannot be reloaded; the node keeps the old keys", LOG_ERROR_FIELD(&err));
-    else
-        LOG_INFO("keys of secret variables reloaded");
-    if (node->scheduler != NULL)
-        scheduler_keys_changed(node->scheduler);
-    hub_keys_changed(node->hub);
-    warn_of_open_secret_keys(path);
-}
-
-static void warn_of_open_http_key(const char *path)
-{
-    struct stat file;
-    if (path != NULL && stat(path, &file) == 0 && (file.st_mode & S_IROTH) != 0)
-        LOG_WARN("insecure: every user of this machine can read the private key of the HTTP API",
-                 LOG_STRING("file", path), LOG_HINT("chmod 640, with the group of the node"));
-}
-
-/* Reads certificate and key of the HTTP API. Without these settings does nothing. */
-static enum status load_http_tls(struct node *node, struct error *err)
-{
-    struct tls_files files = checks_http_tls_files(node->config);
-    struct tls_context *tls = NULL;
-    if (files.cert_file == NULL)
-        return STATUS_OK;
-    enum status status = tls_context_new(&files, &tls, err);
-    if (status != STATUS_OK)
-        return status;
-    http_server_set_tls(node->server, tls);
-    warn_of_open_http_key(files.key_file);
-    return STATUS_OK;
-}
-
-/* Returns the time until the certificate expires, at most `limit_ms`. */
-static int64_t warn_of_expiry(const struct node *node, int64_t expires_s, const char *what, const char *file,
-                              int64_t limit_ms)
-{
-    const int64_t left_s = expires_s - node->clock->wall_ms(node->clock->arg) / 1000;
-    if (left_s <= 0)
-        LOG_WARN(what, LOG_STRING("file", file), LOG_HINT("write a new one there, and send SIGHUP"));
-    return left_s > 0 && left_s < limit_ms / 1000 ? left_s * 1000 : limit_ms;
-}
-
-/* Returns when to call it again: in an hour, or when a certificate expires. */
-static int64_t warn_of_old_certificates(const struct node *node)
-{
-    struct http_stats stats;
-    http_server_stats(node->server, &stats);
-    int64_t next_ms = warn_of_expiry(node, stats.certificate_expires_s,
-                                     "the certificate of the HTTP API has expired: clients refuse it",
-                                     node->config->server.tls_cert_file, WARN_INSECURE_MS);
-    return warn_of_expiry(node, cluster_tls_expires_s(node->cluster),
-                          "this node's certificate for node links has expired: other nodes refuse new links",
-                          node->raft_tls.cert_file, next_ms);
-}
-
-static void reload_http_tls(struct node *node)
-{
-    struct error err;
-    if (node->config->server.tls_cert_file == NULL || node->server == NULL || node->stopping)
-        return;
-    if (load_http_tls(node, &err) != STATUS_OK)
-        LOG_ERROR("the certificate of the HTTP API cannot be reloaded; the node keeps the old one",
-                  LOG_ERROR_FIELD(&err));
-    else
-        LOG_INFO("certificate of the HTTP API reloaded; new connections use it");
-}
-
-static void warn_of_old_list(const struct node *node)
-{
-    if (node->cluster != NULL && cluster_crl_is_old(node->cluster))
-        LOG_WARN(
-            "insecure: the revocation list of the node links is out of date; it stays in use, and newer revocations are not known",
-            LOG_STRING("file", node->raft_tls.crl_file), LOG_HINT("write a new list there, and send SIGHUP"));
-}
-
-/* Certificates expire: the node loads new ones without a restart. */
-static void reload_tls(struct node *node)
-{
-    struct error err;
-    if (node->cluster_config.tls == NULL || node->cluster == NULL)
-        return;
-    if (cluster_reload_tls(node->cluster, &err) != STATUS_OK)
-        LOG_ERROR("the certificate of the node links cannot be reloaded; the node keeps the old one",
-                  LOG_ERROR_FIELD(&err));
-    else
-        LOG_INFO("certificate of the node links reloaded; links reconnect with it");
-    warn_of_open_key(node->config->cluster_raft.tls_key_file);
-    warn_of_old_list(node);
-}
-
-static void keep_first(void *arg, const char *message)
-{
-    struct error *first = arg;
-    if (first->code == STATUS_OK)
-        (void)error_set(first, STATUS_INVALID, "%s", message);
-}
-
-static void apply_log_level(enum log_level level)
-{
-    if (level == log_lowest())
-        return;
-    log_set_lowest(level);
-    const struct log_field fields[] = {
-        {.key = "logging.level changed"}, LOG_STRING("level", log_level_name(level)), {.key = NULL}};
-    log_write(LOG_LEVEL_INFO, fields); /* also at a higher level: the log continues with other lines */
-}
-
-/* logging.level, auth.users and auth.oidc take effect, the other keys at the next start. A file that was edited since
- * must be valid as a whole. Blocks while it reads that file. */
-static void reload_config(struct node *node)
-{
-    struct config *config;
-    struct error err, first = {.code = STATUS_OK};
-    if (node->stopping)
-        return;
-    if (config_load(node->sources, keep_first, &first, &config, &err) != STATUS_OK) {
-        LOG_ERROR("the configuration is not valid any more; the node keeps the old one, and would not start again",
-                  LOG_ERROR_FIELD(first.code != STATUS_OK ? &first : &err));
-        return;
-    }
-    apply_log_level(config->logging.level);
-    api_set_users(node->api, config);
-    config_free(node->reloaded);
-    node->reloaded = config;
-    LOG_INFO("configuration reloaded", LOG_U64("users", config->auth.user_count));
-}
-
-static void warn_of_backup_directory(const struct config *config)
-{
-    const char *directory = config->backup.directory;
-    if (directory != NULL && access(directory, W_OK | X_OK) != 0)
-        LOG_WARN("backup.directory cannot be used: backups fail while this node leads",
-                 LOG_STRING("directory", directory), LOG_STRING("error", strerror(errno)),
-                 LOG_HINT("create it, owned by the user of the node; a service may need ReadWritePaths="));
-}
-
-static void warn_insecure(uv_timer_t *timer);
-
 /* SIGHUP comes from log rotation after it has renamed the file, and from users who have changed the tokens or the
  * configuration. */
 static void on_hangup(uv_signal_t *handle, int number)
 {
     struct node *node = handle->data;
-    struct error err;
     (void)number;
-    if (node->restore.drill != DRILL_NONE) { /* its terminal was closed */
-        if (!node->stopping)
-            begin_stopping(node);
-        return;
-    }
-    reload_tokens(node);
-    reload_secret_keys(node);
-    reload_tls(node);
-    reload_http_tls(node);
-    if (uv_is_active((uv_handle_t *)&node->insecure) && !node->stopping)
-        (void)uv_timer_start(&node->insecure, warn_insecure, (uint64_t)warn_of_old_certificates(node), 0);
-    if (!node->stopping)
-        zone_watch_look(&node->zone_watch);
-    if (reopen_log(node->config, &err) != STATUS_OK)
-        LOG_ERROR("the log cannot be reopened; the node continues with the old file", LOG_ERROR_FIELD(&err));
-    else
-        LOG_INFO("log reopened; other settings take effect at the next start");
-    reload_config(node);
-    warn_of_backup_directory(node->config);
-}
-
-/* --- repeated warnings about insecure settings --- */
-
-static void warn_insecure(uv_timer_t *timer)
-{
-    const struct node *node = timer->data;
-    const struct config *config = node->config;
-    if (config_http_is_open(config))
-        LOG_WARN("insecure: the HTTP API requires no authentication and listens beyond this machine",
-                 LOG_STRING("address", config->server.http_address),
-                 LOG_HINT("set auth.tokens_file, or listen on 127.0.0.1"));
-    if (config_http_is_plain(config))
-        LOG_WARN("insecure: the HTTP API listens beyond this machine without TLS, so the network can read its tokens",
-                 LOG_STRING("address", config->server.http_address),
-                 LOG_HINT("set server.http.tls, or listen on 127.0.0.1 behind a proxy with TLS"));
-    if (config_raft_is_open(config))
-        LOG_WARN("insecure: links between nodes are neither encrypted nor authenticated",
-                 LOG_STRING("address", config->cluster_raft.address), LOG_HINT("set cluster.raft.tls on all nodes"));
-    warn_of_old_list(node);
-    (void)uv_timer_start(timer, warn_insecure, (uint64_t)warn_of_old_certificates(node), 0); /* cannot fail */
-}
-
-/* Logged once, because this is the state of a node without a configuration. */
-static void warn_of_open_shell(const struct config *config)
-{
-    if (config_http_is_loopback(config) && checks_shell_is_open(config))
-        LOG_WARN("insecure: every account of this machine can run commands as this node, since the HTTP API "
-                 "requires no token",
-                 LOG_HINT("set auth.tokens_file; `chronosctl token generate NAME` makes a token and its line"));
+    if (node->restore.drill == DRILL_NONE)
+        reload_all(node);
+    else if (!node->stopping) /* its terminal was closed */
+        begin_stopping(node);
 }
 
 /* --- a drill --- */
@@ -919,7 +594,7 @@ enum status daemon_run(const struct config *config, const struct config_sources 
     mask_hangups(SIG_BLOCK); /* a SIGHUP during the start is handled when the loop runs */
     bus_errors_catch(config->cluster.data_dir);
     raise_file_limit();
-    enum status status = open_log(config, err);
+    enum status status = log_output_open(config, err);
     if (status == STATUS_OK)
         status = checks_security(config, report, arg, err);
     if (status == STATUS_OK)
@@ -950,14 +625,7 @@ enum status daemon_run(const struct config *config, const struct config_sources 
     mask_hangups(SIG_UNBLOCK);
     if (status != STATUS_OK)
         return status;
-    if (feature_level_known() != FEATURE_LEVEL)
-        LOG_WARN("this node claims another feature level, for a test: never do that in a cluster with real data",
-                 LOG_U64("feature_level", feature_level_known()));
-    warn_of_open_shell(config);
-    warn_of_backup_directory(config);
-    warn_of_open_secret_keys(config->secrets.key_file);
-    if (config->cluster_raft.address != NULL)
-        warn_of_open_key(config->cluster_raft.tls_key_file);
+    warn_at_start(config);
     LOG_INFO("chronos started", LOG_STRING("version", CHRONOS_VERSION), LOG_STRING("node_id", config->cluster.node_id),
              LOG_STRING("data_dir", config->cluster.data_dir), LOG_STRING("backend", config->storage.backend));
     turn_watch_start(&node.turn_watch, &node.loop);
