@@ -152,9 +152,9 @@ enum status job_replay_keep_failed(struct state_view *view, const struct id *run
     const enum status status = state_get_rollout(view, run, &rollout, err);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return status;
-    if (status == STATUS_NOT_FOUND ||
-        (rollout_failed(&rollout) == 0 && !reason_loses_time((enum reason)rollout.skipped_for)))
-        return error_set(err, STATUS_CONFLICT, "no host failed in this run, or missed it");
+    if (status == STATUS_NOT_FOUND || (rollout_failed(&rollout) + rollout.counts[RUN_CANCELLED] == 0 &&
+                                       !reason_loses_time((enum reason)rollout.skipped_for)))
+        return error_set(err, STATUS_CONFLICT, "no host failed in this run, missed it or was cancelled");
     if (!rollout.is_all || !replay->is_on_all_hosts)
         return error_set(err, STATUS_CONFLICT,
                          "only a job with \"all\" in placement can repeat a run on its failed hosts");

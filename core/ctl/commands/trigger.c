@@ -371,7 +371,7 @@ const struct command command_job_trigger = {
 static const struct flag replay_flags[] = {
     {"dry-run", 0, FLAG_SWITCH, NULL, "show what would run, start nothing"},
     {"failed-hosts", 0, FLAG_SWITCH, NULL,
-     "only on hosts that are failed, unknown, missed, drained or left out by a stop"},
+     "only on hosts that are failed, unknown, cancelled, missed, drained or stopped"},
     NO_DEPENDENTS_FLAG,
     WAIT_FLAG,
     END_OF_FLAGS,

@@ -8,12 +8,15 @@ static bool has_succeeded(const struct job_marks *marks, enum disabled_reason re
            (reason != DISABLED_ENDED || marks->last_run_ms >= marks->mark_ms);
 }
 
-/* A job whose last time a restore has dropped stays, so that somebody can trigger it. */
-static enum status is_dropped_by_restore(struct apply *a, uint64_t serial, bool *ret)
+/* A job stays, so that somebody can trigger it, if a restore has dropped its last time, or if it waits for a success
+ * that some of its hosts lack. */
+static enum status has_work_left(struct apply *a, const struct job_spec *spec, bool *ret)
 {
     struct health_row health;
-    enum status status = load_health(a, serial, &health);
-    *ret = health.missed.reason == REASON_RESTORED && !health.missed.is_followed;
+    enum status status = load_health(a, spec->serial, &health);
+    const bool lacks_hosts = spec->rules.on_all_hosts && (health.troubles & (TROUBLE_MISSED | TROUBLE_FAILED)) != 0;
+    *ret = (health.missed.reason == REASON_RESTORED && !health.missed.is_followed) ||
+           (lacks_hosts && spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS);
     return status;
 }
 
@@ -26,7 +29,7 @@ enum status note_last(struct apply *a, const struct job_spec *spec, const struct
         (wanted == AFTER_LAST_DELETE_ON_SUCCESS && !has_succeeded(marks, reason)))
         return STATUS_OK;
     bool stays = false;
-    enum status status = a->is_level_3 ? is_dropped_by_restore(a, spec->serial, &stays) : STATUS_OK;
+    enum status status = a->is_level_3 ? has_work_left(a, spec, &stays) : STATUS_OK;
     if (status || stays)
         return status;
     struct event_row event = {

@@ -1034,6 +1034,58 @@ static void a_catch_up_gives_each_time_to_each_host(void **state)
     assert_int_equal(troubles_of(w, job), 0);
 }
 
+static void a_time_that_is_due_during_a_catch_up_waits(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = hourly();
+    spec.rules.at_once = 0;
+    spec.timeout_ms = 3 * HOUR;
+    (void)world_create(w, spec);
+    w->f->now_ms += 2 * HOUR - MINUTE;
+    world_elect(w);
+    world_restart_node(w);
+    for (uint32_t host = 1; host <= 6; host++)
+        set_presence(w, host, PRESENCE_UP);
+    world_pass(w, 2 * MINUTE);
+    world_finish_all(w, RUN_SUCCESS);
+    assert_int_equal(w->round_count, 2);
+    assert_int_equal(hosts_of(w, &w->rounds[1].execution, "success"), 6);
+}
+
+static void a_replay_of_failed_hosts_includes_cancelled_ones(void **state)
+{
+    struct world *w = *state;
+    const uint64_t job = world_create(w, hourly());
+    const struct id run = world_trigger(w, job, NULL);
+    end_on(w, 1, RUN_SUCCESS);
+    end_on(w, 2, RUN_FAILED);
+    world_cancel(w, &run);
+    world_pass(w, 0);
+    world_finish_all(w, RUN_CANCELLED);
+    const struct id replay = world_trigger(w, job, &run);
+    world_finish_all(w, RUN_SUCCESS);
+    assert_int_equal(hosts_of(w, &replay, "success"), 5);
+}
+
+static void delete_on_success_waits_for_each_host(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = hourly();
+    spec.rules.max_runs = 1;
+    spec.rules.deletes_after_last = AFTER_LAST_DELETE_ON_SUCCESS;
+    const uint64_t job = world_create(w, spec);
+    set_presence(w, 6, PRESENCE_LOST);
+    world_pass(w, HOUR);
+    world_finish_all(w, RUN_SUCCESS);
+    world_pass(w, 2 * HOUR);
+    assert_int_equal(count_rows(w->f, STATE_JOBS), 1);
+    set_presence(w, 6, PRESENCE_UP);
+    (void)world_trigger(w, job, &w->rounds[0].execution);
+    world_finish_all(w, RUN_SUCCESS);
+    world_pass(w, MINUTE);
+    assert_int_equal(count_rows(w->f, STATE_JOBS), 0);
+}
+
 static void max_runs_counts_rounds(void **state)
 {
     struct world *w = *state;
@@ -1428,6 +1480,9 @@ int main(void)
         CASE(a_backfill_gives_each_time_to_each_host),
         CASE(a_join_waits_for_all_hosts),
         CASE(a_catch_up_gives_each_time_to_each_host),
+        CASE(a_time_that_is_due_during_a_catch_up_waits),
+        CASE(a_replay_of_failed_hosts_includes_cancelled_ones),
+        CASE(delete_on_success_waits_for_each_host),
         CASE(max_runs_counts_rounds),
         CASE(max_running_counts_rounds),
         CASE(a_job_fails_until_its_failed_hosts_succeed_or_leave),

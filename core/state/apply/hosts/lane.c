@@ -78,6 +78,15 @@ static bool is_in_the_way(const struct rollout *r, const struct lane_count *c)
                          : c->entries[LANE_UNKNOWN] > 0;
 }
 
+/* As on nodes, a run overlaps only a time that came due after its start. So late times run one after the other. */
+static bool overlaps(const struct rollout *r, const struct rollout_row *holder, const struct host_run *run)
+{
+    const int64_t late_ms = r->a->wall_ms > r->row.scheduled_ms ? r->a->wall_ms - r->row.scheduled_ms : 0;
+    const bool is_first_attempt = host_run_is_sent(run) && run->failures == 0;
+    const int64_t began_ms = is_first_attempt ? run->latest_start_ms - HOST_START_WITHIN_MS : holder->begun_ms;
+    return r->plan.concurrency == CONCURRENCY_ALLOW || (!holder->keeps_turn && began_ms <= r->a->now_ms - late_ms);
+}
+
 /* An overlap is by plan only if the other run goes on: not if it is unknown, or waits in a paused rollout. */
 static enum status blame_holder(struct rollout *r, uint32_t host, const struct lane_count *c, enum reason *reason)
 {
@@ -89,11 +98,12 @@ static enum status blame_holder(struct rollout *r, uint32_t host, const struct l
         return STATUS_OK;
     r->budget -= 2;
     enum status status = state_get_rollout(&r->view, &c->holder, &holder, r->a->err);
-    if (status || !holder.is_paused)
-        return or_absent(status);
-    status = state_get_host_run(&r->view, &c->holder, host, &run, r->a->err);
-    if (!status && !host_run_is_sent(&run))
+    if (!status)
+        status = state_get_host_run(&r->view, &c->holder, host, &run, r->a->err);
+    if (!status && holder.is_paused && !host_run_is_sent(&run))
         *reason = REASON_ROLLOUT;
+    else if (!status && !overlaps(r, &holder, &run))
+        *reason = REASON_NONE;
     return or_absent(status);
 }
 

@@ -14,15 +14,19 @@ static struct host_run new_host_run(const struct rollout *r, const struct host_r
     return run;
 }
 
-/* `or_stopped`: a host that the round left out because others failed, or that got no runs then, counts, too. */
-static enum status has_failed_in(struct rollout *r, const struct id *execution, uint32_t host, bool or_stopped,
+static bool was_left_out(const struct host_run *run)
+{
+    return run->outcome == RUN_CANCELLED || run->reason == REASON_ROLLOUT_STOPPED || reason_loses_time(run->reason);
+}
+
+/* `or_left_out`: a host that a stop or a cancel kept from its work, or that got no runs then, counts, too. */
+static enum status has_failed_in(struct rollout *r, const struct id *execution, uint32_t host, bool or_left_out,
                                  bool *ret)
 {
     struct host_run run;
     enum status status =
         id_is_zero(execution) ? STATUS_NOT_FOUND : state_get_host_run(&r->view, execution, host, &run, r->a->err);
-    *ret = !status && (host_status_is_failure(host_run_status(&run)) ||
-                       (or_stopped && (run.reason == REASON_ROLLOUT_STOPPED || reason_loses_time(run.reason))));
+    *ret = !status && (host_status_is_failure(host_run_status(&run)) || (or_left_out && was_left_out(&run)));
     return or_absent(status);
 }
 

@@ -25,7 +25,7 @@ export function RolloutActions({run}) {
   const {id, hosts} = run;
   const [isAsking, setAsking] = useState(false);
   const failed = hosts.failed + hosts.unknown;
-  const isMissed = hosts.skipped > 0 && MISSED.includes(run.reason);
+  const isMissed = hosts.cancelled > 0 || (hosts.skipped > 0 && MISSED.includes(run.reason));
   const pause = () => act("POST", `executions/${id}/pause`, undefined, () => say("The run is paused. Hosts that have started will finish."));
   const resume = () => act("POST", `executions/${id}/resume`, undefined, () => say("The run continues."));
   const repeat = () => act("POST", `executions/${id}/replay`, {hosts: "failed"}, sayStarted);
@@ -33,8 +33,8 @@ export function RolloutActions({run}) {
   return (failed > 0 || isMissed) && h(Fragment, null,
     h(Action, {primary: true, onClick: () => setAsking(true)}, failed > 0 ? "Repeat on failed hosts" : "Repeat on hosts that missed it"),
     isAsking &&
-      h(Confirm, {title: `Repeat it on ${hosts.skipped === 0 ? count(failed, "host") : failed > 0 ? "the hosts that failed or missed it" : "the hosts that missed it"}?`, action: "Repeat it there", otherwise: "Not now", onConfirm: repeat, onClose: () => setAsking(false)},
-        h("p", null, "It runs as it was, on each host where it failed or where its result is unknown. Hosts that missed it, were drained or were left out by a stop get it, too."),
+      h(Confirm, {title: `Repeat it on ${hosts.skipped + hosts.cancelled === 0 ? count(failed, "host") : failed > 0 ? "the hosts that failed or missed it" : "the hosts that missed it"}?`, action: "Repeat it there", otherwise: "Not now", onConfirm: repeat, onClose: () => setAsking(false)},
+        h("p", null, "It runs as it was, on each host where it failed or where its result is unknown. Hosts that missed it, were drained, cancelled or left out by a stop get it, too."),
       ),
   );
 }
