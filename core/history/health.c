@@ -221,6 +221,7 @@ static void judge_failure(struct judging *j)
 static enum status judge_blocked(struct judging *j)
 {
     const uint64_t culprit = (uint64_t)j->row.blocked.culprit;
+    struct job_marks marks;
     struct job_spec spec;
     set(j->health, HEALTH_BLOCKED, j->row.blocked.since_ms, &j->row.blocked.execution);
     say(j->health, "skipped, because %s", j->row.blocked.error);
@@ -229,6 +230,10 @@ static enum status judge_blocked(struct judging *j)
     enum status status = state_get_spec(j->view, culprit, &spec, j->err);
     if (status == STATUS_OK)
         memcpy(j->health->parent, spec.name, sizeof j->health->parent);
+    if (status == STATUS_OK && spec.rules.hosts.size > 0 &&
+        (status = state_get_marks(j->view, culprit, &marks, j->err)) == STATUS_OK && marks.last_status == RUN_SUCCESS &&
+        marks.active == 0 && strstr(j->row.blocked.error, " was lost") != NULL)
+        say(j->health, "; its late success starts no job, so trigger this one");
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
