@@ -7,6 +7,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
@@ -110,6 +111,11 @@ static int send(struct invocation *invocation, const char *reference, const stru
         show_preview(invocation, answer, zone);
     else
         code = show_begun(invocation, answer);
+    if ((member_int(answer, "left_out", 0) > 0 || member_int(answer, "total", 0) == 0) &&
+        rollout_is_used(invocation, reference))
+        complain(
+            NULL,
+            "a run that only some hosts missed counts as done; job missed lists such runs, and run replay RUN --failed-hosts repeats one");
     cJSON_Delete(answer);
     return code;
 }

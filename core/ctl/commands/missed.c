@@ -5,6 +5,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "state/rows/record.h"
@@ -19,21 +20,40 @@ static bool is_missed(const cJSON *run)
            strcmp(trigger, "manual") != 0;
 }
 
-/* Such a time has a skipped run in the history instead of a row in `missed`. Adds the member `skipped`. */
-static int add_skipped(struct invocation *invocation, const char *reference, int64_t limit, cJSON *answer)
+/* Keeps the newest first, and at most `limit` (0: all). Takes ownership of `run`. */
+static void insert_run(cJSON *runs, cJSON *run, int64_t limit)
+{
+    const char *time = member_string(run, "scheduled_time"), *other;
+    int at = 0;
+    for (const cJSON *next = runs->child;
+         next != NULL && time != NULL && (other = member_string(next, "scheduled_time")) != NULL &&
+         strcmp(other, time) >= 0;
+         next = next->next)
+        at++;
+    if (!cJSON_InsertItemInArray(runs, at, run))
+        cJSON_Delete(run);
+    if (limit > 0 && cJSON_GetArraySize(runs) > limit)
+        cJSON_DeleteItemFromArray(runs, (int)limit);
+}
+
+/* Such a time has a run in the history instead of a row in `missed`: a skipped one, or a success that some hosts
+ * missed. Adds it to the member `skipped`. */
+static int add_skipped(struct invocation *invocation, const char *reference, const char *status, int64_t limit,
+                       cJSON *answer)
 {
     struct buffer path;
-    cJSON *list = NULL, *skipped = NULL;
-    api_path(&path, "jobs", reference, "/executions?status=skipped");
+    cJSON *list = NULL, *skipped = cJSON_GetObjectItemCaseSensitive(answer, "skipped");
+    api_path(&path, "jobs", reference, "/executions");
+    query_append(&path, "status", status);
     int code = rest_list(invocation, path.data, "executions", SKIPPED_READ_MAX, &list);
     buffer_deinit(&path);
     cJSON *runs = cJSON_GetObjectItemCaseSensitive(list, "executions");
     for (cJSON *run = cJSON_GetArrayItem(runs, 0), *next; run != NULL; run = next) {
         next = run->next;
-        if (!is_missed(run) || (limit > 0 && cJSON_GetArraySize(skipped) >= limit))
+        if (!is_missed(run) && !rollout_was_missed(run))
             continue;
         if (skipped != NULL || (skipped = cJSON_AddArrayToObject(answer, "skipped")) != NULL)
-            (void)cJSON_AddItemToArray(skipped, cJSON_DetachItemViaPointer(runs, run)); /* neither is NULL */
+            insert_run(skipped, cJSON_DetachItemViaPointer(runs, run), limit);
     }
     cJSON_Delete(list);
     return code;
@@ -47,8 +67,11 @@ static void add_skipped_row(struct table *table, const cJSON *run)
     table_cell(table, CELL_PLAIN, "1");
     table_cell(table, CELL_PLAIN, reason);
     table_cell(table, CELL_PLAIN, member_string(run, "completed_at"));
-    table_cellf(table, CELL_PLAIN, "%s was skipped. %s", id != NULL ? id : "The run",
-                reason_sentence(reason_parse(reason)));
+    if (rollout_was_missed(run) && member_string(run, "error") != NULL)
+        table_cellf(table, CELL_PLAIN, "%s: %s", id != NULL ? id : "The run", member_string(run, "error"));
+    else
+        table_cellf(table, CELL_PLAIN, "%s was skipped. %s", id != NULL ? id : "The run",
+                    reason_sentence(reason_parse(reason)));
 }
 
 /* Times of the API have one form, so they compare as texts. */
@@ -95,7 +118,9 @@ static int run_job_missed(struct invocation *invocation)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    code = add_skipped(invocation, reference, limit, answer);
+    code = add_skipped(invocation, reference, "skipped", limit, answer);
+    if (code == EXIT_CODE_OK && rollout_is_used(invocation, reference))
+        code = add_skipped(invocation, reference, "success", limit, answer);
     if (code == EXIT_CODE_OK && (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML))
         code = invocation_show(invocation, answer);
     else if (code == EXIT_CODE_OK)

@@ -332,6 +332,8 @@ static int run_execution_replay(struct invocation *invocation)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
+    if (arguments_switch(arguments, "failed-hosts", false) && !arguments_switch(arguments, "no-dependents", false))
+        rollout_warn_of_dependents(invocation, id);
     if (!dry_run)
         return follow_replay(invocation, id, answer);
     code = show_replay_preview(invocation, answer);
