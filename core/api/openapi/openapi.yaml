@@ -396,7 +396,7 @@ routes:
     sends: X-Chronos-Output-Total X-Chronos-Output-Complete
   POST /api/v1/jobs/{job}/executions/{execution}/cancel:
     id: cancelJobExecution
-    summary: Cancel a run
+    summary: Cancel a run; one that has ended only while a host of it is `unknown`
     takes: Idempotency-Key
     body?: any
     "202": StartedExecution
