@@ -14,14 +14,19 @@ enum status save_event(struct apply *a, const struct event_key *key, const struc
     return status ? status : apply_put_row(a, STATE_EVENTS, KEY_BYTES(*key));
 }
 
-/* At level 3 a message gets the id and the present name of its job, unless that is deleted. */
+/* At level 3 a message gets the id and the present name of its job, unless that is deleted, and the host of its run. */
 enum status add_event(struct apply *a, const struct event_row *event)
 {
     struct event_key key = event_key(a->result->index, a->event_count++);
     struct event_row named = *event;
     struct job_spec spec;
     bool is_named = a->is_level_3 && job_event_is_message((enum job_event)event->kind);
-    enum status status = is_named ? glance_spec(a, (uint64_t)event->serial, &spec) : STATUS_NOT_FOUND;
+    char host[NODE_LIST_SIZE] = "";
+    enum status status = is_named && event->nodes.size == 0 ? rollout_name_host(a, event->executions, host) : STATUS_OK;
+    if (host[0] != '\0')
+        named.nodes = texts_one(host);
+    if (!status)
+        status = is_named ? glance_spec(a, (uint64_t)event->serial, &spec) : STATUS_NOT_FOUND;
     if (!status) {
         named.job = spec.id;
         named.job_name = texts_one(spec.name);

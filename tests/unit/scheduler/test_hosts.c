@@ -917,6 +917,83 @@ static void a_drain_does_not_make_up_for_a_missed_run(void **state)
     assert_int_equal(troubles_after_success(w, job), 0);
 }
 
+static void a_hung_host_makes_the_job_silent(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    spec.rules.max_silence_ms = 3 * MINUTE;
+    const uint64_t job = world_create(w, spec);
+    for (int round = 0; round < 6; round++) {
+        if (round == 5) {
+            assert_int_equal(troubles_of(w, job), TROUBLE_SILENT);
+            end_on(w, 1, RUN_SUCCESS);
+        }
+        world_pass(w, MINUTE);
+        (void)world_trigger(w, job, NULL);
+        for (uint32_t host = round == 5 ? 1 : 2; host <= 6; host++)
+            end_on(w, host, RUN_SUCCESS);
+    }
+    assert_int_equal(troubles_of(w, job), 0);
+}
+
+static void misses_in_a_row_are_one_message_that_names_the_host(void **state)
+{
+    struct world *w = *state;
+    struct job_spec ops = host_job(NOTIFIER_PREFIX "ops", "", false);
+    ops.rules = (struct job_rules){.tells = 1 << EVENT_MISSED};
+    const uint64_t notifier = world_create(w, ops);
+    drain(w, 1, true);
+    set_presence(w, 2, PRESENCE_LOST);
+    for (int is_all = 0; is_all < 2; is_all++) {
+        struct job_spec spec = host_job(is_all ? "all" : "one", is_all ? "*" : "web-2", is_all);
+        spec.rules.wait_for_absent_ms = 0;
+        const uint64_t job = world_create(w, spec);
+        for (int round = 0; round < 3; round++) {
+            (void)world_trigger(w, job, NULL);
+            world_finish_all(w, RUN_SUCCESS);
+            world_pass(w, SECOND);
+            if (round == 0)
+                end_message(w, notifier, is_all ? "missed the run: web-2" : "[\"web-2\"]", RUN_SUCCESS);
+        }
+        assert_int_equal(marks_of(w->f, notifier).active, 0);
+    }
+}
+
+static void put_document(struct world *w, uint64_t job, uint32_t version, const char *document)
+{
+    struct buffer command = command_buffer();
+    job_put_encode(&(struct job_put){.id = w->jobs[job].id,
+                                     .expected_version = version,
+                                     .spec = w->jobs[job],
+                                     .document = {document, strlen(document)}},
+                   &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+}
+
+static void a_replay_heals_after_an_edit_of_the_placement_alone(void **state)
+{
+    struct world *w = *state;
+    const uint64_t job = world_create(w, host_job("a", "*", true));
+    put_document(w, job, 1, "{\"placement\":{\"hosts\":[\"*\"]},\"timeout\":\"1h\"}");
+    (void)world_trigger(w, job, NULL);
+    world_finish_all(w, RUN_FAILED);
+    for (uint32_t is_same = 0; is_same < 2; is_same++) {
+        struct buffer replay = command_buffer();
+        put_document(w, job, 2 + is_same,
+                     is_same ? "{\"placement\":{\"hosts\":[\"web-*\"]},\"timeout\":\"1h\"}"
+                             : "{\"placement\":{\"hosts\":[\"web-*\"]},\"timeout\":\"2h\"}");
+        trigger_run_encode(&(struct trigger_run){.job = w->jobs[job].id, .execution = fixture_id(w->f)}, &replay);
+        trigger_cause_encode(
+            &(struct trigger_cause){
+                .trigger = TRIGGER_REPLAY, .scheduled_ms = w->f->now_ms, .job_version = 2, .executor = "shell"},
+            &replay);
+        assert_int_equal(world_apply(w, &replay).status, STATUS_OK);
+        world_pass(w, 0);
+        world_finish_all(w, RUN_SUCCESS);
+        assert_int_equal(troubles_of(w, job), is_same ? 0 : TROUBLE_FAILED);
+    }
+}
+
 static void a_cancelled_run_does_not_fail_by_silence(void **state)
 {
     struct world *w = *state;
@@ -1492,6 +1569,9 @@ int main(void)
         CASE(a_round_replaces_the_holder_of_its_lock),
         CASE(a_replay_has_the_timeout_of_its_version),
         CASE(messages_about_hosts_are_made_good),
+        CASE(a_hung_host_makes_the_job_silent),
+        CASE(misses_in_a_row_are_one_message_that_names_the_host),
+        CASE(a_replay_heals_after_an_edit_of_the_placement_alone),
         CASE(sizes_have_limits),
         CASE(an_ended_token_makes_space),
         CASE(waits_have_limits),

@@ -1,4 +1,6 @@
 /* What the life of an ordinary run does to its rollout. */
+#include <stdio.h>
+
 #include "base/clock.h"
 #include "state/apply/hosts/hosts_internal.h"
 #include "state/selection.h"
@@ -137,6 +139,42 @@ enum status rollout_follow_end(struct apply *a, const struct id *execution, enum
     row.cancel = reason != REASON_NONE ? reason : REASON_USER;
     row.packing = row.is_all ? PACKING_HOSTS : PACKING_NONE;
     return halt(a, execution, &stored, &row);
+}
+
+/* --- for health and messages --- */
+
+enum status rollout_name_host(struct apply *a, struct bytes execution, char ret[NODE_LIST_SIZE])
+{
+    struct state_view view = apply_view(a);
+    struct rollout_row row;
+    struct host_run run;
+    struct id id;
+    if (execution.size != ID_SIZE)
+        return STATUS_OK;
+    memcpy(id.bytes, execution.data, ID_SIZE);
+    enum status status = state_get_rollout(&view, &id, &row, a->err);
+    if (!status)
+        status = row.host != 0 ? state_get_host_run(&view, &id, (uint32_t)row.host, &run, a->err) : STATUS_NOT_FOUND;
+    if (!status)
+        (void)snprintf(ret, NODE_LIST_SIZE, "%s ", run.name);
+    return or_absent(status);
+}
+
+enum status rollouts_done_until(struct apply *a, uint64_t job, int64_t *ret_ms)
+{
+    struct state_view view = apply_view(a);
+    struct fleet_key front = {.size = 0};
+    struct found_row oldest;
+    struct rollout_row row;
+    *ret_ms = a->now_ms;
+    key_add_number(&front, job, SERIAL_KEY_SIZE);
+    enum status status = first_row(a, STATE_OPEN_BY_JOB, front, &oldest);
+    const struct id id = found_id(&oldest);
+    if (!status)
+        status = state_get_rollout(&view, &id, &row, a->err);
+    if (!status && row.begun_ms != 0 && (row.round_flags & ROUND_IS_OLD) == 0)
+        *ret_ms = row.begun_ms;
+    return or_absent(status);
 }
 
 /* --- a restore --- */

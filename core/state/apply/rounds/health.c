@@ -235,7 +235,9 @@ static enum status count_skip(struct apply *a, uint64_t serial, const struct job
     }
     status = save_health(a, serial, &health);
     const bool is_told = reason == REASON_CATCHUP_WINDOW || has_missed_hosts(result);
-    return status || !is_told ? status : report(a, serial, result, EVENT_MISSED, 1);
+    return status || !is_told
+               ? status
+               : report(a, serial, result, EVENT_MISSED, has_missed_hosts(result) ? health.missed.count : 1);
 }
 
 /* An old round heals only the trouble of its own time. With `all`, the job has recovered when no host's newest result
@@ -280,8 +282,12 @@ static enum status count_success(struct apply *a, uint64_t serial, struct job_ma
         if (has_recovered)
             CLEAR(&health, TROUBLE_FAILED, failed);
         clear_skips(&health, result);
-        if (!is_missed)
+        if (is_missed) { /* the row of misses goes on */
+            health.troubles |= before.troubles & TROUBLE_MISSED;
+            health.missed = before.missed;
+        } else {
             follow_missed_hosts(&health, &before, &hosts);
+        }
         status = save_health(a, serial, &health);
     }
     if (status && status != STATUS_NOT_FOUND)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/apply/rounds/rounds_internal.h"
+#include "state/selection.h"
 
 /* --- the first runs of a round --- */
 
@@ -87,6 +88,19 @@ static enum status get_document(struct apply *a, enum state_table table, struct 
     return STATUS_OK;
 }
 
+/* A replay on hosts uses the present placement, so that is no difference. */
+static bool does_the_same(const struct job_spec *spec, struct bytes old, struct bytes present)
+{
+    const struct bytes from = document_member(old, "placement"), to = document_member(present, "placement");
+    if (spec->rules.hosts.size == 0 || from.size == 0 || to.size == 0)
+        return texts_equal(old, present);
+    const size_t front = (size_t)((const char *)from.data - (const char *)old.data);
+    return (const char *)to.data == (const char *)present.data + front &&
+           old.size - from.size == present.size - to.size && memcmp(old.data, present.data, front) == 0 &&
+           memcmp((const char *)from.data + from.size, (const char *)to.data + to.size, old.size - front - from.size) ==
+               0;
+}
+
 /* A rename, and disabling and enabling, make versions that do the same. */
 static enum status flag_old_version(struct apply *a, const struct job_spec *spec, struct open_run *run)
 {
@@ -100,7 +114,7 @@ static enum status flag_old_version(struct apply *a, const struct job_spec *spec
         status = apply_keep(a, old, document);
     if (!status)
         status = get_document(a, STATE_JOBS, KEY_BYTES(spec->id), &document);
-    if (!status && !texts_equal(buffer_bytes(old), document))
+    if (!status && !does_the_same(spec, buffer_bytes(old), document))
         run->extras.round_flags |= STEP_IS_OLD_VERSION;
     return status;
 }

@@ -138,6 +138,10 @@ must_use enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_
 must_use enum status host_health_forget(struct apply *a, uint64_t job);
 /* hosts/survey.c: adds `hosts_lost` or `hosts_back` for this notifier. STALE: the other one is true. */
 must_use enum status hosts_tell_again(struct apply *a, uint64_t notifier, enum job_event kind);
+/* hosts/runs.c: the host of a run on one host, as a list of nodes. It stays as it is for any other run. */
+must_use enum status rollout_name_host(struct apply *a, struct bytes execution, char ret[NODE_LIST_SIZE]);
+/* The stamp up to which all hosts of the job have done their work: when its oldest open round began, or now. */
+must_use enum status rollouts_done_until(struct apply *a, uint64_t job, int64_t *ret_ms);
 /* Of rollout_halt, for a run that has ended. NOT_FOUND: none of its host runs is unknown. */
 must_use enum status rollout_cancel_unknown(struct apply *a, const struct id *execution);
 /* `is_followed`: a later due time gets a run. */
