@@ -99,7 +99,7 @@ static enum status shake_hands(struct relay *relay, int64_t deadline_ms, struct 
         status = read_node(relay, err);
     }
     if (status == STATUS_UNAUTHENTICATED)
-        return error_wrap(err, "it does not answer as a node does at agents.address");
+        return error_wrap(err, "it does not answer as a node does at agents.address, or is overloaded");
     return status;
 }
 
