@@ -74,7 +74,8 @@ class JobCheck:
         self.hosts = [host for host in history["hosts"] if any(fnmatch(host, pattern) for pattern in patterns)]
         self.is_all = self.job["placement"].get("all", False)
         self.is_movable = not self.is_all and patterns != self.hosts
-        self.rollout = {key: amount(value, len(self.hosts)) for key, value in self.job.get("rollout", {}).items()}
+        self.rollout = {key: int(value.removesuffix("s")) if key == "spread" else amount(value, len(self.hosts))
+                        for key, value in self.job.get("rollout", {}).items()}
 
     def wrong(self, kind, text, traces=()):
         """Adds the traces, and the faults around them."""
@@ -96,6 +97,8 @@ class JobCheck:
             self.check_run(run)
         if "at_once" in self.rollout:
             self.check_at_once()
+        if "spread" in self.rollout:
+            self.check_spread()
         if self.job["concurrency"] == "forbid":
             for traces in group(self.traces, lambda t: t["host"] if self.is_all else None).values():
                 self.check_apart("overlap", traces)
@@ -156,6 +159,21 @@ class JobCheck:
                 self.wrong("stop_after", f"{trace['host']} began after {len(counted)} hosts had failed or while they ran", [*counted, trace])
                 return
 
+    def check_first(self, traces):
+        for trace in traces[self.rollout["first"]:][:1]:
+            self.verdict.counts["past its first hosts"] += 1
+            if sum(t["exit_code"] == 0 and t["last"] <= trace["begin"] for t in traces) < self.rollout["first"]:
+                self.wrong("first", f"{trace['host']} began before {self.rollout['first']} hosts had succeeded", traces)
+
+    def check_spread(self):
+        """Faults only delay, so the earliest start of a host shows its offset. Offsets that change with each run would all be near 0."""
+        well_dated = [t for t in self.traces if not self.hits(None, instant(t["slot"]) - CLOCK_SKEW_S, t["begin"], MISDATES)]
+        offsets = sorted(round(min(t["begin"] - instant(t["slot"]) for t in traces), 1)
+                         for traces in group(well_dated, lambda t: t["host"]).values())
+        spread_s = self.rollout["spread"]
+        if not offsets or offsets[-1] - offsets[0] < spread_s / 3 or offsets[-1] > spread_s + REPORT_S:
+            self.wrong("spread", f"the hosts have the offsets {offsets}, and spread is {spread_s} s")
+
     # --- the history against the traces ---
 
     def check_due_times(self):
@@ -182,6 +200,8 @@ class JobCheck:
             self.check_result(run, result, [t for t in traces if t["host"] == result["host"]])
         if "stop_after" in self.rollout:
             self.check_stop_after(traces)
+        if "first" in self.rollout:
+            self.check_first(traces)
 
     def check_result(self, run, result, traces):
         """`result` is a host run, or a run on one host."""
@@ -240,6 +260,8 @@ class JobCheck:
         due = instant(run["scheduled_time"])
         failed = sum(r["status"] in FAILURES or bool(self.hits(r["host"], due - RECONNECT_S, end, SILENCES)) for r in run["host_runs"])
         follows_stop = any(r["hosts"]["stopped"] and instant(r["scheduled_time"]) < due for r in self.runs)
+        if "first" in self.rollout and failed:
+            return True
         return "stop_after" in self.rollout and failed >= (1 if follows_stop else self.rollout["stop_after"])
 
 
@@ -247,6 +269,22 @@ def judge(history):
     verdict = Verdict()
     for name in history["jobs"]:
         JobCheck(history, name, verdict).check()
+    return verdict
+
+
+def judge_restore(history):
+    """A restore forgets runs, so only the traces count. The restored cluster would give a repeated due time another id."""
+    verdict = Verdict()
+    for name in history["jobs"]:
+        check = JobCheck(history, name, verdict)
+        scheduled = check.traces if check.job["period_s"] else []
+        for traces in group(scheduled, lambda t, c=check: (instant(t["slot"]), t["host"] if c.is_all else None, t["attempt"])).values():
+            if len(traces) > 1:
+                check.wrong("twice", "a due time ran twice", traces)
+        for run in check.runs:
+            if run["status"] in OPEN:
+                check.wrong("open", f"{run['id']} is {run['status']}: {run.get('reason')}, {run.get('hosts') or run.get('host')}")
+            verdict.counts["lost in the restore"] += run.get("reason") == "restored"
     return verdict
 
 

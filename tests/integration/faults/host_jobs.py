@@ -21,6 +21,8 @@ KINDS = {
     "in-steps": (6, 1, 0, everywhere("*", at_once="25%")),
     "stopping": (6, 0.3, 40, everywhere("web-*", "worker-*", at_once=3, stop_after=2)),
     "one-by-one": (4, 0.2, 30, everywhere("db-*", at_once=1, stop_after=1)),
+    "first": (5, 0.3, 15, everywhere("db-*", first=2)),
+    "spread": (10, 0, 0, everywhere("*", spread="6s")),
     "named": (2, 1, 30, {"placement": {"hosts": ["web-01"]}, **RETRIED}),
     "movable": (1, 0.5, 0, ANY_WORKER),
     "movable-forbid": (2, 3, 0, {**ANY_WORKER, "concurrency": "forbid"}),
@@ -61,6 +63,13 @@ class HostJobs:
             assert answer.status == 200, answer
             job["ends_at"] = answer.json["updated_at"]
         (self.folder / "finish").touch()
+
+    def resume(self):
+        """Undoes finish()."""
+        (self.folder / "finish").unlink()
+        for name, job in self.jobs.items():
+            answer = certain(lambda n=name, j=job: self.node.request("PATCH", f"{JOBS}/{n}", {"schedule": j["schedule"]}))
+            assert answer.status == 200, answer
 
     def traces(self):
         """One for each process: `last` is the time of its last line, and `exit_code` is None unless it has ended by itself."""

@@ -3,6 +3,7 @@
     python3 -B tests/integration/faults/run_hosts.py [--backend NAME] [--seed N] [--rounds N]
 
 The exit code is 0 if every rule of docs/internals/faults.md holds. A round has each fault of hosts, and takes about 90 s.
+With more than one round, the test ends with a restore.
 """
 import argparse
 import json
@@ -20,7 +21,7 @@ import check_hosts
 import network as net
 from check_hosts import DELAYS, MISDATES, OPEN
 from faults import FAULTS, KINDS, run_for
-from harness import wait_for
+from harness import instant, wait_for
 from host_faults import HOST_FAULTS, NO_AGENTS
 from host_jobs import NAMES, HostJobs
 from host_machines import FIRST_NUMBER, Host
@@ -33,6 +34,7 @@ SILENT_OUTAGES = ("cut", "deaf", "kill_keeper", "pause_keeper")  # the keeper re
 REBOOTS = ("reboot", "old_journal")
 OTHER_OUTAGES = (*REBOOTS, "pause_machine")
 HOST_FAULTS_AT_ONCE = 4
+MUST_HAPPEN = ("success", "moved", "at the limit of at_once", "past its first hosts", "skipped (rollout_stopped)", "skipped (host_absent)")
 HEALED_S = 90  # time for every run to end after the faults
 
 
@@ -162,6 +164,22 @@ class Test:
                 host.await_link()
         say("upgraded")
 
+    def restore(self):
+        """The old cluster goes on after the snapshot, so the hosts have attempts and results that the restored one does not know."""
+        self.jobs.resume()
+        resumed_at = time.time()
+        wait_for(lambda: any(t["job"] == "forbid" and t["begin"] > resumed_at for t in self.jobs.traces()), "a long rollout", PATIENCE_S)
+        with self.node_fault(FAULTS["restore"]):
+            run_for(self.rng.uniform(6, 12))
+        restored_at = time.time()
+        say("restored")
+        wait_for(lambda: {t["host"] for t in self.jobs.traces() if instant(t["slot"]) > restored_at} == set(NAMES),
+                 "each host to run a job of the restored cluster", PATIENCE_S)
+        self.jobs.finish()
+        runs = self.await_end(lambda run: run["status"] in OPEN)  # hosts stay unknown for good
+        verdict = check_hosts.judge_restore(self.save_history(runs, "history-restored.json"))
+        self.conclude(verdict, runs, ("lost in the restore",))
+
     # --- the complete test ---
 
     def join(self):
@@ -184,7 +202,10 @@ class Test:
         for _ in range(self.chosen.rounds):
             self.play_round()
         self.jobs.finish()
-        self.judge(self.await_end())
+        runs = self.await_end(lambda run: run["status"] in OPEN or run.get("hosts", {}).get("unknown"))
+        self.conclude(check_hosts.judge(self.save_history(runs, "history.json")), runs, MUST_HAPPEN)
+        if self.chosen.rounds > 1 and not self.problems:
+            self.restore()
 
     def read_runs(self, node):
         runs = {name: node.read_list(f"{JOBS}/{name}/executions", "executions") for name in self.jobs.jobs}
@@ -192,12 +213,11 @@ class Test:
             run["host_runs"] = node.read_list(f"/api/v1/executions/{run['id']}/hosts", "hosts")
         return runs
 
-    def await_end(self):
+    def await_end(self, is_open):
         """Returns the runs once none is open, or after HEALED_S."""
         end = time.monotonic() + HEALED_S
         for name in self.jobs.jobs:
-            while time.monotonic() < end and any(run["status"] in OPEN or run.get("hosts", {}).get("unknown")
-                                                 for run in self.read(f"{JOBS}/{name}/executions", "executions")):
+            while time.monotonic() < end and any(map(is_open, self.read(f"{JOBS}/{name}/executions", "executions"))):
                 time.sleep(0.5)
         return self.read_runs(self.cluster.nodes[0])
 
@@ -214,17 +234,17 @@ class Test:
             except AssertionError:
                 self.problems.append(f"open: {host.name} has processes or attempts left: {host.status()}")
 
-    def judge(self, runs):
+    def save_history(self, runs, name):
         history = {"hosts": NAMES, "jobs": self.jobs.jobs, "runs": runs, "read_at": time.time(), "traces": self.jobs.traces(),
                    "faults": self.faults}
-        (self.folder / "history.json").write_text(json.dumps(history))
-        verdict = check_hosts.judge(history)
+        (self.folder / name).write_text(json.dumps(history))
+        return history
+
+    def conclude(self, verdict, runs, must_happen):
         self.problems += verdict.lines()
         self.look_for_remains(runs)
-        self.problems += [f"the test shows too little: no run was {what}" for what in
-                          ("success", "moved", "at the limit of at_once", "skipped (rollout_stopped)", "skipped (host_absent)")
-                          if not verdict.counts[what]]
-        say(f"{len(self.faults)} faults, {len(history['traces'])} commands; "
+        self.problems += [f"the test shows too little: no run was {what}" for what in must_happen if not verdict.counts[what]]
+        say(f"{len(self.faults)} faults, {len(self.jobs.traces())} commands; "
             + ", ".join(f"{what} {count}" for what, count in sorted(verdict.counts.items())))
 
 

@@ -1,7 +1,7 @@
 """check_hosts.py accepts a good history, and finds each planted violation."""
 import unittest
 
-from check_hosts import DELAYS, FILLS, FREEZES, KILLS, SILENCES, judge
+from check_hosts import DELAYS, FILLS, FREEZES, KILLS, SILENCES, judge, judge_restore
 from harness import rfc3339
 
 DUE = 1_800_000_000
@@ -39,8 +39,8 @@ class History:
         self.faults.append({"name": "fault", "host": host, "begin": DUE + begin, "end": DUE + end, "effects": effects})
         return self
 
-    def kinds(self):
-        verdict = judge({"hosts": HOSTS, "jobs": {"j": self.job}, "runs": {"j": self.runs}, "read_at": DUE + 99,
+    def kinds(self, check=judge):
+        verdict = check({"hosts": HOSTS, "jobs": {"j": self.job}, "runs": {"j": self.runs}, "read_at": DUE + 99,
                          "traces": self.traces, "faults": self.faults})
         return sorted({kind for kind, _ in verdict.problems})
 
@@ -123,6 +123,23 @@ class Checks(unittest.TestCase):
         self.finds(failed(at_once=1, stop_after=1).ran("c", 4, 5), "stop_after")
         self.finds(failed(at_once=1, stop_after=2).ran("c", 4, 5))
         self.finds(History(at_once=2, stop_after=1).ran("a", 0, 1, 1).ran("b", 0, 3).ran("c", 2, 4), "stop_after")
+
+    def test_first(self):
+        self.finds(all_ran(first=2))
+        self.finds(all_ran(first=1), "first")
+        self.finds(History(first=1).ran("a", 0, 1, 1).ran("b", 2, 3).ran("c", 2, 3), "first")
+        for exit_code, kinds in ((1, ()), (0, ("false reason",))):
+            history = History(first=2).ran("a", 0, 1).ran("b", 0, 1, exit_code)
+            self.finds(history.result("c", "skipped", "rollout_stopped"), *kinds)
+
+    def test_spread(self):
+        for last_begin, kinds in ((5, ()), (1, ("spread",)), (12, ("spread",))):
+            self.finds(two_ran(spread="6s").ran("c", last_begin, 13), *kinds)
+
+    def test_a_restore_repeats_no_due_time(self):
+        self.assertEqual(all_ran().kinds(judge_restore), [])
+        self.assertEqual(all_ran().trace("a", 5, 6, execution="restored").kinds(judge_restore), ["twice"])
+        self.assertEqual(History(is_all=False).result("a", "running").kinds(judge_restore), ["open"])
 
     def test_a_movable_run_is_on_one_host_at_a_time(self):
         self.finds(moved(10).fault("a", 5, 60, SILENCES))
