@@ -225,6 +225,20 @@ static void only_an_attempt_that_no_link_has_sent_waits_again(void **state)
     assert_int_equal(host_run_of(w, &run, 1).phase, HOST_ASSIGNED);
 }
 
+static void a_host_can_be_given_up_as_soon_as_it_is_shown_as_absent(void **state)
+{
+    struct world *w = *state;
+    const struct id run = world_trigger(w, world_create(w, host_job("a", "web-1", true)), NULL);
+    struct buffer command = command_buffer();
+    w->sent[sent_to(w, 1)].is_written_off = true;
+    host_presence_encode(&(struct host_presence){.kind = PRESENCE_AWAY, .host = 1, .link = 1}, 1, &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    world_pass(w, 1);
+    assert_int_equal(host_run_of(w, &run, 1).phase, HOST_DELAYED);
+    assert_int_equal(world_control(w, &run, ROLLOUT_GIVE_UP, 1), STATUS_OK);
+    assert_ended(w->f, &run, RUN_SKIPPED, "host_absent");
+}
+
 static void a_late_result_corrects_the_history(void **state)
 {
     struct world *w = *state;
@@ -362,6 +376,7 @@ int main(void)
         CASE(pause_and_cancel),
         CASE(absent_hosts_wait_until_the_next_due_time),
         CASE(only_an_attempt_that_no_link_has_sent_waits_again),
+        CASE(a_host_can_be_given_up_as_soon_as_it_is_shown_as_absent),
         CASE(a_late_result_corrects_the_history),
         CASE(an_unknown_run_keeps_its_place_and_locks),
         CASE(an_unknown_run_has_its_own_grace_and_can_be_cancelled),

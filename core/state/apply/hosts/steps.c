@@ -170,7 +170,7 @@ static enum status give_up(struct rollout *r, uint32_t host)
     struct host_run run = before;
     if (run.phase == HOST_UNKNOWN)
         host_run_write_off(r, &run, REASON_HOST_LOST);
-    else if (run.phase == HOST_ABSENT)
+    else if (run.phase == HOST_ABSENT || (run.phase == HOST_DELAYED && run.reason == REASON_HOST_ABSENT))
         host_run_give_up(r, &run, run.reason);
     else
         return apply_refuse(r->a, STATUS_CONFLICT);
