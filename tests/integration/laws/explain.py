@@ -29,6 +29,8 @@ def is_true(world, tick, job, answer, has_started):
         return False
     if runs:
         return answer["reason"] in {run["reason"] for run in runs} | reasons_without_run(tick, job)
+    if answer["reason"] == "schedule" and job.parents and not job.is_scheduled_at(tick.time):
+        return job.parents != world.jobs[job.key].parents  # versions do not hold the parents, so the cluster has forgotten them
     was_changed_meanwhile = tick.step in world.disturbed_steps and answer["reason"] != "schedule"
     return was_changed_meanwhile or answer["reason"] in reasons_without_run(tick, job)
 

@@ -3,18 +3,19 @@
 To add a field, add a function with @feature here. It yields a text for each sign that the field had no effect in this step."""
 import itertools
 from dataclasses import dataclass
-from fnmatch import fnmatch
 from typing import Callable
 
 from harness import rfc3339
 
 from laws.clock import HOUR_S, MONDAY
 from laws.commands import HOSTS
+from laws.hosts import LABELS, hosts_with, takers
 from laws.results import FAILED, counts_for_health, has_attempts, result_of, rounds_of
 from laws.world import ONCE, SCHEDULES
 
 AUTOMATIC = ("schedule", "catchup", "dependency")
 ALL_HOSTS = {"hosts": ["host-*"], "all": True}
+ALL_MATCHING_HOSTS = (ALL_HOSTS, *({**ALL_HOSTS, label: value} for label, value in LABELS.items()))
 
 
 @dataclass
@@ -39,8 +40,12 @@ def draw_fields(random, keys):
     if fields.get("depends_on") and random.random() < 0.9:
         fields.pop("schedule", None)
     if "rollout" in fields and random.random() < 0.9:
-        fields["placement"] = ALL_HOSTS
+        fields["placement"] = random.choice(ALL_MATCHING_HOSTS)
     return {name: value for name, value in fields.items() if value}
+
+
+def draw_on_all_hosts(random):
+    return {"placement": random.choice(ALL_MATCHING_HOSTS), "rollout": FEATURES["rollout"].draw(random, [])}
 
 
 def check_fields(world):
@@ -89,9 +94,12 @@ def each_due_time_has_a_run(world, job, _):
             yield f"it has {'a' if has_run else 'no'} run for {rfc3339(tick.time)}"
 
 
-@feature("placement", 0.35, "all", "all", "all", ALL_HOSTS, {"hosts": ["host-*"]}, {"hosts": [HOSTS[0]]})
+@feature("placement", 0.35, *["all"] * 4, *ALL_MATCHING_HOSTS, {"hosts": ["host-*"]}, {"hosts": ["host-*"], **LABELS}, {"hosts": [HOSTS[0]]})
 def it_runs_where_it_is_placed(world, job, placement):
-    places = {node.name for node in world.cluster.nodes} if placement == "all" else {host for host in HOSTS if fnmatch(host, placement["hosts"][0])}
+    if placement == "all":
+        places = {node.name for node in world.cluster.nodes}
+    else:
+        places = takers(world.hosts, placement) | takers(world.hosts_before, placement)
     is_calm = not world.is_disturbed and not any(t.was_outage and t.step == world.step for t in world.ticks)
     for time, group in itertools.groupby(sorted(fresh_attempts(world, job, AUTOMATIC + ("manual",)), key=lambda a: a.time), lambda a: a.time):
         attempts = list(group)
@@ -101,11 +109,16 @@ def it_runs_where_it_is_placed(world, job, placement):
             yield f"{sorted(used)} ran it for {rfc3339(time)}"
 
 
-@feature("rollout", 0.12, {"at_once": 1}, {"at_once": "50%", "stop_after": 1}, {"first": 1})
+@feature("rollout", 0.12, {"at_once": 1}, {"at_once": "50%", "stop_after": 1}, {"first": 1}, {"at_once": 1, "spread": "1s"},
+         {"wait_for_absent": "0s"}, {"at_once": 1, "wait_for_absent": "0s"})
 def hosts_take_turns(world, job, rollout):
+    """Law 4 sees that the waits end as `spread` and `wait_for_absent` say. The fault tests judge the offsets of `spread`."""
+    for run in world.fresh(job.key):
+        if hosts_with(run, "reason", "host_absent") and "wait_for_absent" not in rollout and run["id"] not in world.given_up:
+            yield f"{run['id']} did not wait for an absent host"
     attempts = fresh_attempts(world, job)
     for a, b in overlaps(attempts):
-        if "at_once" in rollout or a.execution == b.execution:
+        if "at_once" in rollout or ("first" in rollout and a.execution == b.execution):
             yield f"{a.node} and {b.node} ran it at the same time"
     for a, b in itertools.permutations(attempts, 2):
         is_last = not any(later.start > a.start and (later.execution, later.node) == (a.execution, a.node) for later in attempts)

@@ -4,7 +4,8 @@ import itertools
 import re
 from typing import NamedTuple
 
-from laws.results import FAILED, counts_for_health, result_of, rounds_of
+from laws.hosts import hosts_with
+from laws.results import FAILED, counts_for_health, has_attempts, result_of, rounds_of
 from laws.stage import MARKERS
 
 FINE = ("ok", "disabled", "paused")
@@ -15,6 +16,7 @@ class Outcome(NamedTuple):
     state: str
     time: float = 0  # scheduled time of the round that has given it
     is_triggered: bool = False  # then a round with an earlier time can still follow
+    troubles: frozenset = frozenset()  # (host, failing or missed), by the newest result of each host
 
 
 def check_health(world):
@@ -34,6 +36,8 @@ def history_is_true(world):
         if attempt.result == "failed" and "hosts" in world.runs.get(attempt.execution, ()):
             last[attempt.execution] = attempt  # one host that fails gives the result of all
     for run in world.runs.values():
+        if run["status"] == "failed" and run["id"] in world.replays_of_failed_hosts and hosts_with(run, "status", "skipped"):
+            continue  # it fails if one of its hosts gets no run
         did = last[run["id"]].result or "start" if run["id"] in last else "nothing"
         if did not in {"success": ("success",), "failed": ("failed",), "skipped": ("nothing", "failed", "start")}.get(run["status"], (did,)):
             yield f"{run['id']} of {run['key']} is {run['status']}, but its command did: {did}"
@@ -75,16 +79,18 @@ def possibly_newest(runs):
 def after_round(world, job, before, runs):
     """The outcomes that this round allows. A round that was cancelled, or skipped by plan, changes nothing."""
     result, reasons, newest = result_of(runs), {run["reason"] for run in runs}, runs[-1]
+    was_missed = any(hosts_with(run, "reason", "host_absent") for run in runs)
+    troubles = troubles_after(before.troubles, runs)
     if result in ("success", "failed"):
-        states = {"ok" if result == "success" else "failing"}
+        states = {"failing" if result == "failed" else worst(troubles)}
     elif "parent" in reasons:
         states = {"blocked"} | ({before.state} & {"failing"} if is_surely_blocked(world, job, runs) else {before.state, "ok"})
-    elif "catchup_window" in reasons:
+    elif "catchup_window" in reasons or (was_missed and result == "skipped"):
         states = {"failing" if before.state == "failing" else "missed"}
     else:
-        return {before}
+        return {before._replace(troubles=troubles)}
     triggers = {cause["trigger"] for cause in world.causes(newest)}
-    after = {Outcome(state, newest["time"], "manual" in triggers) for state in states}
+    after = {Outcome(state, newest["time"], "manual" in triggers, troubles) for state in states}
     if newest["time"] >= before.time:
         return after
     may_count = (before.is_triggered and newest["trigger"] != "replay") or (before.state == "blocked" and result == "success")
@@ -94,7 +100,25 @@ def after_round(world, job, before, runs):
 def after_old_round(world, job, before, runs):
     """A backfill or a replay of an older version only heals, and only the time that it has succeeded for."""
     heals = result_of(runs) == "success" and runs[-1]["time"] >= before.time and before.state != "ok"
-    return {Outcome("ok", before.time)} if heals else {before}
+    healed = {host for run in runs if run["time"] >= before.time for host in hosts_with(run, "status", "success")}
+    troubles = frozenset(trouble for trouble in before.troubles if trouble[0] not in healed)
+    if not heals:
+        return {before._replace(troubles=troubles)}
+    return {Outcome(worst(left), before.time, troubles=left) for left in (troubles, troubles & troubles_after(troubles, runs))}
+
+
+def troubles_after(troubles, runs):
+    """A host that a run leaves out keeps its trouble. One that the job no longer has stops counting."""
+    for run in (run for run in runs if has_attempts(run) or run["host_runs"]):
+        kept = hosts_with(run, "status", "skipped", "cancelled")
+        troubles = frozenset({trouble for trouble in troubles if trouble[0] in kept} |
+                             {(host, "failing") for host in hosts_with(run, "status", *FAILED)} |
+                             {(host, "missed") for host in hosts_with(run, "reason", "host_absent")})
+    return troubles
+
+
+def worst(troubles):
+    return min(["ok", *(state for _, state in troubles)], key=("failing", "missed", "ok").index)
 
 
 def is_surely_blocked(world, job, group):

@@ -1,6 +1,7 @@
 """What users and machines do to the cluster. A step is a dict: "do" names the operation, and the rest are its arguments.
 
-To add an operation, add a function with @operation here. Shrinking takes steps away, so a step can find that it has nothing to do."""
+To add an operation, add a function with @operation here or in host_operations.py.
+Shrinking takes steps away, so a step can find that it has nothing to do."""
 import copy
 from dataclasses import dataclass
 from typing import Callable
@@ -11,6 +12,7 @@ from laws.alerts import NOTIFIERS
 from laws.clock import HOUR_S, MINUTE_S
 from laws.features import FEATURES, draw_fields
 from laws.files import attempt, export
+from laws.hosts import CHANGING_HOST
 from laws.pictures import picture
 from laws.results import has_attempts
 from laws.stage import MISFIRE_S, Refused
@@ -29,20 +31,22 @@ class Operation:
     draw: Callable  # (random numbers, keys of the jobs) -> arguments
     weight: float
     weight_meanwhile: float  # while a run is going
+    is_on_hosts: bool
 
 
 OPERATIONS = {}
 
 
-def operation(weight, meanwhile=0, draw=lambda random, keys: {}):
+def operation(weight, meanwhile=0, draw=lambda random, keys: {}, on_hosts=False):
     def register(apply):
-        OPERATIONS[apply.__name__] = Operation(apply, draw, weight, meanwhile)
+        OPERATIONS[apply.__name__] = Operation(apply, draw, weight, meanwhile, on_hosts)
         return apply
     return register
 
 
-def draw_step(random, keys, is_meanwhile=False):
-    (name,) = random.choices(list(OPERATIONS), [one.weight_meanwhile if is_meanwhile else one.weight for one in OPERATIONS.values()])
+def draw_step(random, keys, is_meanwhile=False, only_on_hosts=False):
+    weights = {name: one.weight_meanwhile if is_meanwhile else one.weight for name, one in OPERATIONS.items() if one.is_on_hosts or not only_on_hosts}
+    (name,) = random.choices(list(weights), weights.values())
     return {"do": name, **OPERATIONS[name].draw(random, keys)}
 
 
@@ -208,7 +212,7 @@ def export_and_import(world):
 
 # --- runs ---
 
-@operation(6, draw=a_job(fault=("always", "always", "always", "attempt-1", "chronos-2")))
+@operation(6, draw=a_job(fault=("always", "always", "always", "attempt-1", "chronos-2", CHANGING_HOST)))
 def fail(world, job, fault):
     """The command fails from now on. Time passes until the job has a run, at most an hour."""
     world.commands.set_fault(job.key, fault)
@@ -286,7 +290,7 @@ def backfill(world, job, hours_ago):
 
 def draw_meanwhile(random, keys):
     key = random.choice(keys)
-    then = draw_step(random, random.choice((keys, [key])), is_meanwhile=True)
+    then = draw_step(random, random.choice((keys, [key])), is_meanwhile=True, only_on_hosts=random.random() < 0.1)
     return {"job": key, "start": random.choice(({"do": "tick"}, {"do": "trigger", "job": keys[0]}, {"do": "trigger", "job": key})), "then": then}
 
 

@@ -8,11 +8,13 @@ from dataclasses import dataclass
 
 from harness import DEADLINE_S, wait_for
 
+from laws import host_operations  # pylint: disable=unused-import
 from laws.alerts import NOTIFIERS, check_alerts
 from laws.explain import check_explain
-from laws.features import check_fields
+from laws.features import check_fields, draw_on_all_hosts
 from laws.files import check_apply, check_export
 from laws.health import check_health
+from laws.hosts import CHANGING_HOST
 from laws.joins import check_joins
 from laws.operations import KEYS, draw_job, draw_step, perform
 from laws.pictures import check_rename
@@ -43,10 +45,15 @@ def draw_sequence(seed):
     numbers = random.Random(seed)
     keys = list(KEYS[:numbers.randint(3, len(KEYS))])
     steps = [{"do": "add_notifier", "name": name} for name in NOTIFIERS if numbers.random() < 0.85]
-    steps += [{"do": "create", **draw_job(numbers, key)} for key in keys]
+    jobs = {key: draw_job(numbers, key) for key in keys}
     favourite = numbers.choice(keys)  # faults hide in several steps that concern one job
-    steps += [{"do": "fail", "job": favourite, "fault": "always"}] * (numbers.random() < 0.6)
-    return steps + [draw_step(numbers, keys + [favourite] * len(keys)) for _ in range(STEPS)] + [{"do": "calm"}]
+    is_about_hosts = seed % 3 == 0
+    if is_about_hosts:
+        jobs[favourite]["fields"] |= draw_on_all_hosts(numbers)
+    steps += [{"do": "create", **job} for job in jobs.values()]
+    steps += [{"do": "fail", "job": favourite, "fault": CHANGING_HOST if is_about_hosts else "always"}] * (numbers.random() < 0.6)
+    steps += [draw_step(numbers, keys + [favourite] * len(keys), only_on_hosts=is_about_hosts and numbers.random() < 0.4) for _ in range(STEPS)]
+    return steps + [{"do": "calm"}]
 
 
 def check(world, law):

@@ -9,6 +9,7 @@ from members import free_port
 
 from laws.clock import HOUR_S, MINUTE_S, MONDAY
 from laws.commands import HOSTS
+from laws.hosts import LABELS, Host
 from laws.stage import Stage, await_feature_level
 
 DUE_MINUTES = (0, 10, 30)  # all schedules keep to these minutes of each hour
@@ -93,8 +94,13 @@ class World(Stage):
         self.jobs, self.before = {}, {}  # by key: now, and when this step began
         self.notifiers, self.down = {}, set()
         self.pauses = {}  # id by key
-        self.runs = {}  # by id, of the jobs that exist; each has the further members key, time and step
+        self.runs = {}  # by id, of the jobs that exist; each has the further members key, time, step and host_runs
         self.replays = {}  # id of a replay: (the run that it repeats, its job then)
+        self.replays_of_failed_hosts = set()
+        self.hosts, self.hosts_before, self.agents = {name: Host(name) for name in HOSTS}, {}, {}
+        self.given_up = set()  # ids of the runs that no longer wait for an absent host
+        self.absent = set()  # hosts whose agents are stopped
+        self.holds_rollouts = False  # the test has paused some
         self.ticks = []
         self.step = 0
         self.disturbed_steps = set()  # those that did something while a run was going
@@ -114,9 +120,9 @@ class World(Stage):
             self.api("PUT", f"/calendars/{calendar.pop('name')}", calendar)
         wait_for(lambda: self.get("/host-key")["digest"] and len(self.get("/host-key")["addresses"]) == len(self.cluster.nodes), "the nodes to listen")
         for name in HOSTS:
-            self.cleanup.enter_context(Agent(name, self.clock.environment).join(token(self.node)))
+            self.agents[name] = self.cleanup.enter_context(Agent(name, self.clock.environment).join(token(self.node, **LABELS)))
         wait_for(lambda: self.get("/host-key", self.spare)["digest"], "the spare node to listen")
-        self.cleanup.enter_context(Agent(HOSTS[0]).join(token(self.spare)))  # without a host, it would report the jobs as held
+        self.cleanup.enter_context(Agent(HOSTS[0]).join(token(self.spare, **LABELS)))  # without a host, it would report the jobs as held
         return self
 
     # --- documents ---
@@ -156,6 +162,7 @@ class World(Stage):
     def begin_step(self):
         self.step += 1
         self.before, self.calm_hour = copy.deepcopy(self.jobs), None
+        self.hosts_before = copy.deepcopy(self.hosts)
         self.node = self.cluster.nodes[self.step % len(self.cluster.nodes)]
         self.await_clock(self.node)
 
@@ -172,7 +179,34 @@ class World(Stage):
             return self.send_ping(job, run)
         if run["status"] == "pending" and run["reason"] in ("paused", "waiting") and job.is_paused:
             return True
+        if (self.absent or self.holds_rollouts) and self.is_held_up(run):
+            return True
+        if "hosts" in run and any(result["reason"] == "spread" for result in self.host_runs(run).values() if result["status"] == "pending"):
+            return False
         return run["reason"] not in ("paused", "no_node") and super().may_wait(run)
+
+    def is_held_up(self, run):
+        """By an absent host or a paused rollout, or by a run that waits for one of these."""
+        if "hosts" not in run or run["status"] == "pending":
+            return run["reason"] in ("waiting", "lock", "host_absent")
+        reasons = {result["reason"] for result in self.host_runs(run).values() if result["status"] == "pending"}
+        if run["hosts"]["running"] or not reasons:
+            return False
+        if "host_absent" in reasons and self.jobs[key_of(run["job_name"])].fields.get("rollout", {}).get("wait_for_absent") == "0s":
+            return False
+        return run["hosts"]["paused"] or reasons <= {"host_absent", "waiting", "rollout"}
+
+    def host_runs(self, run):
+        """By the name of the host."""
+        return {result["host"]: result for result in self.get(f"/runs/{run['id']}/hosts")["hosts"]}
+
+    def stop_agent(self, name):
+        self.absent.add(name)
+        assert self.agents[name].stop() == 0, self.agents[name].log()
+
+    def start_agent(self, name):
+        self.agents[name].start()
+        self.absent.remove(name)
 
     def send_ping(self, job, run):
         """Does the work of a job that runs elsewhere, once."""
@@ -196,7 +230,12 @@ class World(Stage):
             job.shown = shown[job.id]
             for run in self.runs_of(job.id):
                 step = known[run["id"]]["step"] if run["id"] in known else self.step
-                self.runs[run["id"]] = {**run, "key": job.key, "time": instant(run["scheduled_time"]), "step": step}
+                self.runs[run["id"]] = {**run, "key": job.key, "time": instant(run["scheduled_time"]), "step": step,
+                                        "host_runs": self.final_host_runs(run, known.get(run["id"], {}))}
+
+    def final_host_runs(self, run, earlier):
+        """Reads them once, because old runs lose their details."""
+        return earlier.get("host_runs") or (list(self.host_runs(run).values()) if "hosts" in run and run["status"] in ENDED else [])
 
     # --- questions of laws ---
 
@@ -231,7 +270,9 @@ class World(Stage):
         """The state, for a person who reads of a failure."""
         lines = [f"{job.name}: {json.dumps(job.fields)} {json.dumps({name: (job.shown or {}).get(name) for name in ('health', 'disabled_reason')})}"
                  for job in self.jobs.values()]
+        lines += map(str, self.hosts.values())
         lines += [f"step {run['step']} {run['id'][-6:]} {run['key']} {run['scheduled_time'][11:23]} {run['trigger']} {run['status']} {run['reason'] or ''} "
                   f"{run['node_id'] or ''} round {run.get('round', '')[-6:]} parents {[parent[-6:] for parent in run.get('parents', ())]}"
+                  + "".join(f" {result['host']} {result['status']} ({result['reason']})" for result in run["host_runs"])
                   for run in sorted(self.runs.values(), key=lambda run: run["id"])[-40:]]
         return "\n".join(lines + [f"{name} got {self.inbox.events(name)}" for name in self.notifiers])
