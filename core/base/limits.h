@@ -58,8 +58,7 @@ enum {
     ROLLOUT_GROUPS_MAX = 30000,           /* different outputs of one run */
     ROLLOUT_OUTPUT_BYTES_MAX = 4 << 20,   /* of these in the state; of further ones it keeps only the end: */
     ROLLOUT_OUTPUT_END_MAX = 256,
-    ROLLOUT_ROUNDS_KEPT = 3,              /* newest rounds of a job with a row for each host. Older ones keep: */
-    ROLLOUT_FAILURES_KEPT = 500,          /* rows of failed hosts; of all other hosts the status */
+    ROLLOUT_ROUNDS_KEPT = 3,              /* newest rounds with a row for each host. Older ones keep failures, and: */
     ROLLOUT_GROUPS_KEPT = 16,             /* outputs of successes */
     ROLLOUT_OUTPUT_BYTES_KEPT = 64 << 10, /* of these and of the outputs of failures */
 
