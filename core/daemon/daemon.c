@@ -403,6 +403,7 @@ static enum status open_hub(struct node *node, struct error *err)
         .public_address_count = config->agents.public_address_count,
         .raft_advertise = config->cluster_raft.advertise,
         .max_connections = agents_at_most(config),
+        .grace_ms = config->scheduler.grace_ms,
         .replicated_output_bytes = config->output.replicated_bytes,
     };
     if (hub.address != NULL && hub.max_connections < config->agents.max_connections)

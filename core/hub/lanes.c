@@ -86,6 +86,7 @@ static void describe(const struct hub *hub, struct agent *agent, struct host_pre
     memcpy(ret->address, agent->channel->arrival.peer, ACCEPTOR_PEER_SIZE);
     ret->session = (int64_t)hub_session(hub);
     ret->incarnation = agent->incarnation;
+    ret->grace_ms = hub->config.grace_ms;
 }
 
 static void encode_presence(struct hub *hub, struct lane *lane, struct buffer *out)

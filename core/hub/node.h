@@ -21,6 +21,7 @@ struct hub_config {
     const char *raft_advertise; /* gives the host of a wildcard address; NULL: the name of the machine does */
     uint32_t max_connections;
     uint32_t replicated_output_bytes;
+    int64_t grace_ms; /* that the runner puts into assignments */
 };
 
 must_use enum status hub_new(const struct hub_config *config, struct hub **ret, struct error *err);
