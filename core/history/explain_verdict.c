@@ -179,9 +179,10 @@ static enum status explain_host(struct explain_context *e, const struct found_ru
     verdict_say(verdict, "On %s the run has the status %s%s%s.", e->host, host_status_name(result),
                 own.error[0] != '\0' ? ": " : "", own.error);
     judge_reason(verdict,
-                 result == RUN_PENDING ? EXPLAIN_WAITING
-                 : has_run             ? EXPLAIN_RAN
-                                       : EXPLAIN_SKIPPED,
+                 result == RUN_PENDING           ? EXPLAIN_WAITING
+                 : result == HOST_STATUS_UNKNOWN ? EXPLAIN_UNKNOWN
+                 : has_run                       ? EXPLAIN_RAN
+                                                 : EXPLAIN_SKIPPED,
                  own.reason);
     return STATUS_OK;
 }

@@ -224,6 +224,8 @@ class LossTest(TestCase):
             wait_for(lambda: node.get("/api/v1/jobs/after").json["health"]["state"] == "blocked", "the dependent job to be blocked")
             self.assertEqual((node.ended(unwanted)["status"], node.post(f"/api/v1/runs/{unwanted}/cancel").status), ("lost", 202))
             self.assertEqual(node.get("/api/v1/audit?job=unwanted&limit=1").json["entries"][0]["action"], "execution.cancel")
+            at = node.execution(run)["scheduled_time"]
+            self.assertEqual(node.get(f"/api/v1/jobs/lost/explain?host={host}&at={at}").json["answers"][0]["result"], "unknown")
             fleet.release("one")
             fleet.release("lost")
             self.assertEqual(node.post(f"/api/v1/runs/{run}/hosts/{host}/give-up").status, 200)

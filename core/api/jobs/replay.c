@@ -108,8 +108,7 @@ static bool has_repeated(struct state_view *view, const struct id *newer, const 
 {
     struct rollout_row row;
     struct error ignored; /* retention may have deleted it */
-    if (state_get_rollout(view, newer, &row, &ignored) != STATUS_OK ||
-        (row.has_ended && (row.counts[RUN_SUCCESS] == 0 || row.cancel != REASON_NONE)))
+    if (state_get_rollout(view, newer, &row, &ignored) != STATUS_OK || (row.has_ended && row.counts[RUN_SUCCESS] == 0))
         return false;
     for (int depth = 0; depth < REPLAY_DEPTH_MAX && !id_is_zero(&row.failed_of); depth++) {
         const struct id parent = row.failed_of;
