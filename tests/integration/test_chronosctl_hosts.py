@@ -211,7 +211,7 @@ class HostsTest(CtlCase):
         wait_for(lambda: self.out("run", "hosts", run, "--status", "running", "-o", "name"), "the second host")
         self.out(*from_guide("run cancel", RUN=run))
         self.assertEqual(self.node.ended(run)["status"], "cancelled")
-        self.assertRegex(self.out("run", "get", run), r"\nweb-0.: cancelled( \(user\))?, on request")
+        self.assertRegex(self.out("run", "get", run), r"\nweb-0.: cancelled( \(user\))?, on request(?s:.*)To do the rest: ")
 
     def test_an_absent_host(self):
         self.joined("web-25", self.token)

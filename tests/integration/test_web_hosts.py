@@ -169,6 +169,7 @@ class Hosts(PageCase):
         self.go(f"runs/{node.trigger('rotate')['id']}", "1 running")
         page.press("Cancel")
         page.sees("(?s)rotate was cancelled.*3 cancelled")
+        page.sees("Repeat on hosts that missed it")
 
     def miss_a_host(self):
         """A host that has joined and does not connect is lost."""

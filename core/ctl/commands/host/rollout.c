@@ -165,10 +165,13 @@ static void append_advice(struct invocation *invocation, const cJSON *run)
     const bool has_unknown = !is_restored && member_int(counts, "unknown", 0) > 0;
     const bool has_failed = is_terminal(run) && !is_restored && !member_is(run, "status", "cancelled") &&
                             (has_unknown || member_int(counts, "failed", 0) > 0);
+    const bool has_cancelled =
+        is_terminal(run) && member_int(counts, "cancelled", 0) > 0 && member_is(run, "reason", "user");
     const bool has_missed = is_terminal(run) && !has_failed && member_int(counts, "skipped", 0) > 0 &&
                             (member_is(run, "reason", "host_absent") || member_is(run, "reason", "host_paused") ||
                              member_is(run, "reason", "host_lost") || member_is(run, "reason", "rollout"));
-    buffer_append_string(out, is_paused || is_restored || has_unknown || has_failed || has_missed ? "\n" : "");
+    buffer_append_string(
+        out, is_paused || is_restored || has_unknown || has_failed || has_missed || has_cancelled ? "\n" : "");
     if (is_restored)
         buffer_append_string(out,
                              "The unknown hosts may have run it. Check there before a replay: chronos agent status\n");
@@ -179,7 +182,9 @@ static void append_advice(struct invocation *invocation, const cJSON *run)
         buffer_appendf(out, "To continue: chronosctl run resume %s\n", id);
     if (has_unknown)
         buffer_appendf(out, "To stop waiting for a lost host: chronosctl run give-up %s HOST\n", id);
-    if (has_failed || has_missed)
+    if (has_cancelled)
+        buffer_appendf(out, "To do the rest: chronosctl run replay %s --failed-hosts\n", id);
+    else if (has_failed || has_missed)
         buffer_appendf(out, "To repeat it on the %s: chronosctl run replay %s --failed-hosts\n",
                        has_failed ? "failed hosts" : "hosts that missed it", id);
 }
