@@ -80,7 +80,9 @@ static int64_t owed_troubles(const struct scheduler *s, const struct rules *noti
     int64_t owed = reported & ~(alert != NULL ? alert->delivered.troubles : 0);
     bool is_outdated = alert != NULL &&
                        (alert->given_up.event != EVENT_NONE || (watched->troubles >> alert->delivered.event & 1) == 0);
-    if (is_outdated)
+    const bool hides_failure =
+        alert != NULL && alert->delivered.event == EVENT_MISSED && (reported >> EVENT_FAILED & 1) != 0;
+    if (is_outdated || hides_failure)
         owed |= INT64_C(1) << trouble_worst(reported);
     return owed != 0 && notifier_chooses(s, notifier, watched->serial) ? owed : 0;
 }

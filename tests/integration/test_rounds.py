@@ -455,6 +455,14 @@ class AlertTest(StageCase):
         self.has_open("b", notifier="chat")
         self.assertIn([event for job, event in self.inbox.events("chat") if job == "a"], ([], ["recovered"], ["failed", "recovered"]))
 
+    def test_a_missed_time_does_not_hide_a_failure(self):
+        self.notifier("pager", "pagerduty")
+        self.job("a", schedule="0 2 * * *", catchup_window="1m")
+        self.fail_once("a")
+        self.receives(("a", "failed"), notifier="pager")
+        self.go_to(at(MONDAY, 2) + MISFIRE_S + MINUTE_S)
+        self.receives(("a", "failed"), ("a", "missed"), ("a", "failed"), notifier="pager")
+
     def test_a_refused_message_holds_up_no_other_job(self):
         self.notifier()
         self.job("a")
