@@ -10,6 +10,7 @@ const char agent_usage[] =
     "    --name NAME             the name in the cluster; default: the host name up to the first dot\n"
     "    --allow-user USER       jobs may run as this user, too; repeatable\n"
     "    --allow-executor NAME   jobs may use this executor besides shell; repeatable\n"
+    "    --allow-adopt           the cluster may take over the crontab lines of the allowed users\n"
     "    --proxy URL             an HTTP proxy that allows CONNECT; default: $https_proxy\n"
     "    --local                 join the node on this machine, without a token\n"
     "    --socket PATH           its agents.socket; default: /run/chronos/agents.sock\n"
@@ -33,10 +34,12 @@ enum flag {
     FLAG_SOCKET,
     FLAG_LOCAL,
     FLAG_NO_START,
+    FLAG_ADOPT,
     FLAG_JSON
 };
 static const char *const flags[] = {"--data-dir", "--name",  "--allow-user", "--allow-executor", "--proxy",
-                                    "--socket",   "--local", "--no-start",   "--json",           NULL};
+                                    "--socket",   "--local", "--no-start",   "--allow-adopt",    "--json",
+                                    NULL};
 
 enum { WORD_SHOWN_SIZE = 24 }; /* too short for the secret of a token */
 
@@ -89,6 +92,8 @@ static enum status take_flag(enum flag flag, char *value, struct agent_arguments
                    : err->code;
     if (flag <= FLAG_SOCKET)
         *(flag == FLAG_DATA_DIR ? &ret->data_dir : flag == FLAG_NAME ? &ret->name : &ret->socket) = value;
+    else if (flag == FLAG_ADOPT)
+        ret->allow_adopt = true;
     else
         *(flag == FLAG_LOCAL ? &ret->is_local : flag == FLAG_JSON ? &ret->is_json : &ret->no_start) = true;
     return STATUS_OK;

@@ -12,7 +12,7 @@ struct agent_arguments {
     const char *data_dir, *name, *socket;                    /* borrowed; NULL: not given */
     char token[LINK_TOKEN_TEXT_SIZE], proxy[PROXY_URL_SIZE]; /* "": not given */
     struct allowed users, executors;
-    bool is_local, is_json, no_start;
+    bool is_local, is_json, no_start, allow_adopt;
 };
 
 extern const char agent_usage[];

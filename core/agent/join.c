@@ -66,6 +66,7 @@ static enum status take_arguments(struct join *join, struct error *err)
     for (uint32_t i = 0; i < arguments->executors.count; i++)
         if (allow_executor(join, arguments->executors.names[i], err) != STATUS_OK)
             return error_wrap(err, "--allow-executor");
+    join->settings.allows_adopt |= arguments->allow_adopt;
     if (arguments->proxy[0] != '\0')
         TEXT_COPY(join->settings.proxy, arguments->proxy);
     if (arguments->socket != NULL &&

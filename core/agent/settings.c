@@ -54,6 +54,7 @@ void settings_init(struct settings *settings)
         .plugins = "{}",
         .max_runs = AGENT_RUNS_DEFAULT,
         .log_level = LOG_LEVEL_INFO,
+        .has_inventory = true,
     };
     if (geteuid() != 0)
         user_name_read(settings->users.names[0], ALLOWED_NAME_SIZE);
@@ -134,6 +135,25 @@ static enum status read_log_level(const struct tree *value, struct settings *set
     return STATUS_OK;
 }
 
+static enum status read_switch(const struct tree *value, bool *ret, struct error *err)
+{
+    bool is_on = strcmp(text_of(value), "true") == 0;
+    if (!is_on && strcmp(text_of(value), "false") != 0)
+        return error_set(err, STATUS_INVALID, "use true or false");
+    *ret = is_on;
+    return STATUS_OK;
+}
+
+static enum status read_inventory(const struct tree *value, struct settings *settings, struct error *err)
+{
+    return read_switch(value, &settings->has_inventory, err);
+}
+
+static enum status read_allow_adopt(const struct tree *value, struct settings *settings, struct error *err)
+{
+    return read_switch(value, &settings->allows_adopt, err);
+}
+
 static enum status read_options(const struct tree *value, struct settings *settings, struct error *err)
 {
     return executor_options_read(value, settings->options, err);
@@ -148,8 +168,11 @@ static const struct key {
     const char *name;
     enum status (*read)(const struct tree *value, struct settings *settings, struct error *err);
 } keys[] = {
-    {"users", read_users},       {"executors", read_executors}, {"proxy", read_proxy},     {"no_proxy", read_no_proxy},
-    {"max_runs", read_max_runs}, {"log_level", read_log_level}, {"options", read_options}, {"plugins", read_plugins},
+    {"users", read_users},         {"executors", read_executors},
+    {"proxy", read_proxy},         {"no_proxy", read_no_proxy},
+    {"max_runs", read_max_runs},   {"log_level", read_log_level},
+    {"options", read_options},     {"plugins", read_plugins},
+    {"inventory", read_inventory}, {"allow_adopt", read_allow_adopt},
 };
 
 static enum status read_member(const struct tree *member, struct settings *settings, struct error *err)
@@ -165,7 +188,8 @@ static enum status read_member(const struct tree *member, struct settings *setti
     if (near != NULL)
         return error_set(err, STATUS_INVALID, "unknown key; did you mean \"%s\"?", near);
     return error_set(err, STATUS_INVALID,
-                     "unknown key; use users, executors, options, plugins, proxy, no_proxy, max_runs or log_level");
+                     "unknown key; use users, executors, options, plugins, proxy, no_proxy, max_runs, "
+                     "inventory, allow_adopt or log_level");
 }
 
 struct reading {
@@ -264,20 +288,21 @@ static size_t cut_key(struct buffer *text, const char *key)
     return offset;
 }
 
-/* Sets the key to the list, or else to the string. */
+/* Sets the key to the list, or else to the string. "true" and "false" need no quotes. */
 static void set_key(struct buffer *text, const char *key, const struct allowed *list, const char *string)
 {
     struct buffer changed;
     buffer_init(&changed, SETTINGS_SIZE_MAX);
     size_t offset = cut_key(text, key);
     buffer_append(&changed, text->data, offset);
-    buffer_appendf(&changed, "%s%s: %c", offset > 0 && text->data[offset - 1] != '\n' ? "\n" : "", key,
-                   list != NULL ? '[' : '\'');
+    const char *quote = list != NULL || strcmp(string, "true") == 0 || strcmp(string, "false") == 0 ? "" : "'";
+    buffer_appendf(&changed, "%s%s: %s", offset > 0 && text->data[offset - 1] != '\n' ? "\n" : "", key,
+                   list != NULL ? "[" : quote);
     if (list != NULL)
         allowed_write(list, ", ", &changed);
     for (; list == NULL && *string != '\0'; string++)
         buffer_appendf(&changed, "%c%s", *string, *string == '\'' ? "'" : "");
-    buffer_appendf(&changed, "%c\n%s", list != NULL ? ']' : '\'', text->data + offset);
+    buffer_appendf(&changed, "%s\n%s", list != NULL ? "]" : quote, text->data + offset);
     buffer_deinit(text);
     *text = changed;
 }
@@ -304,6 +329,7 @@ static bool edit(struct buffer *text, const struct settings *stored, const struc
         {is_new || !are_equal(&stored->executors, &wanted->executors), "executors", &wanted->executors, NULL},
         {strcmp(stored->proxy, wanted->proxy) != 0, "proxy", NULL, wanted->proxy},
         {strcmp(stored->no_proxy, wanted->no_proxy) != 0, "no_proxy", NULL, wanted->no_proxy},
+        {stored->allows_adopt != wanted->allows_adopt, "allow_adopt", NULL, wanted->allows_adopt ? "true" : "false"},
     };
     bool is_changed = false;
     if (is_new)

@@ -29,6 +29,8 @@ struct settings {
     char options[EXECUTOR_SETTINGS_SIZE], plugins[EXECUTOR_SETTINGS_SIZE]; /* JSON objects */
     uint32_t max_runs;
     enum log_level log_level;
+    bool has_inventory; /* `inventory` */
+    bool allows_adopt;  /* `allow_adopt` */
 };
 
 void settings_init(struct settings *settings); /* the defaults for the effective user */
@@ -36,7 +38,7 @@ void settings_init(struct settings *settings); /* the defaults for the effective
 must_use enum status settings_parse(const char *path, struct bytes text, struct settings *settings, struct error *err);
 /* The defaults and the file, which may be missing. As root, refuses a file that others can write. */
 must_use enum status settings_load(const char *path, struct settings *ret, struct error *err);
-/* Makes the file say what `wanted` says of users, executors and proxy. Keeps its other lines. */
+/* Makes the file say what `wanted` says of users, executors, proxy and adoption. Keeps its other lines. */
 must_use enum status settings_store(const char *path, const struct settings *wanted, bool *ret_changed,
                                     struct error *err);
 /* The URL of the proxy for `target`, host:port; "": none. Borrowed from the settings or the environment. */
