@@ -78,8 +78,39 @@ static const struct field report_fields[] = {
     FIELD(RAW, link_report, report.output_digest),
     FIELD(NUMBER, link_report, stream_bytes),
     FIELD(NUMBER, link_report, waited_ms),
+    FIELD(RAW, link_report, job),
+    FIELD(NUMBER, link_report, due_ms),
+    FIELD(NUMBER, link_report, job_version),
+    FIELD(NUMBER, link_report, retry_at_ms),
+    FIELD(BOOL, link_report, is_catchup),
+    FIELD(BOOL, link_report, is_backlog),
+    FIELD(BOOL, link_report, has_more),
     {0},
 };
+static const struct field range_fields[] = {
+    FIELD(RAW, link_range, job),        FIELD(NUMBER, link_range, number), FIELD(NUMBER, link_range, first_ms),
+    FIELD(NUMBER, link_range, last_ms), FIELD(NUMBER, link_range, count),  FIELD(NUMBER, link_range, outcome),
+    FIELD(NUMBER, link_range, reason),  FIELD(BOOL, link_range, has_more), {0},
+};
+static const struct field copy_fields[] = {
+    FIELD(RAW, link_copy, job),          FIELD(NUMBER, link_copy, stamp),
+    FIELD(NUMBER, link_copy, version),   FIELD(NUMBER, link_copy, changed_ms),
+    FIELD(NUMBER, link_copy, stage),     FIELD(NUMBER, link_copy, last_due_ms),
+    FIELD(BOOL, link_copy, has_results), FIELD(TEXT, link_copy, name),
+    FIELD(TEXT, link_copy, text),        {0},
+};
+static const struct field order_fields[] = {
+    FIELD(RAW, link_order, job),
+    FIELD(NUMBER, link_order, stamp),
+    FIELD(BYTES, link_order, copy),
+    FIELD(BOOL, link_order, keeps_line),
+    {0},
+};
+static const struct field piece_fields[] = {
+    FIELD(RAW, link_piece, job),       FIELD(RAW, link_piece, digest), FIELD(NUMBER, link_piece, size),
+    FIELD(NUMBER, link_piece, offset), FIELD(BYTES, link_piece, data), {0},
+};
+static const struct field no_fields[] = {{0}};
 static const struct field welcome_fields[] = {
     FIELD(NUMBER, link_welcome, level),   FIELD(TEXT, link_welcome, node),
     FIELD(TEXT, link_welcome, host),      FIELD(RAW, link_welcome, pin),
@@ -144,6 +175,20 @@ static struct form form_of(unsigned type)
     case LINK_ACK:
     case LINK_PROBE:
         return FORM(ack);
+    case LINK_COPY:
+        return FORM(copy);
+    case LINK_LISTED:
+        return (struct form){no_fields, 0};
+    case LINK_RANGE:
+        return FORM(range);
+    case LINK_JOB:
+    case LINK_DROP:
+    case LINK_FORGET:
+        return FORM(order);
+    case LINK_INVENTORY:
+    case LINK_PIECE:
+    case LINK_ASK:
+        return FORM(piece);
     default:
         return (struct form){0};
     }
@@ -264,6 +309,12 @@ static bool is_report(const struct run_report *report)
            report->output_head.size + report->output_tail.size <= REPLICATED_OUTPUT_MAX;
 }
 
+static bool is_range(const struct link_range *range)
+{
+    return is_time(range->first_ms) && is_time(range->last_ms) && range->first_ms <= range->last_ms &&
+           range->count >= 1 && range->count <= (uint64_t)(range->last_ms - range->first_ms) + 1;
+}
+
 static bool is_in_range(const struct link_message *m)
 {
     switch (m->type) {
@@ -277,7 +328,15 @@ static bool is_in_range(const struct link_message *m)
     case LINK_RESEND:
         return m->output.data.size <= LINK_OUTPUT_PIECE_MAX && m->output.offset <= INT32_MAX;
     case LINK_REPORT:
-        return is_report(&m->report.report);
+        return is_report(&m->report.report) && is_time(m->report.due_ms) && is_time(m->report.retry_at_ms);
+    case LINK_RANGE:
+        return is_range(&m->range);
+    case LINK_COPY:
+        return m->copy.stage >= LINK_COPY_ACTIVE && m->copy.stage <= LINK_COPY_DROPPED && is_time(m->copy.changed_ms) &&
+               is_time(m->copy.last_due_ms);
+    case LINK_INVENTORY:
+    case LINK_PIECE:
+        return m->piece.size <= LINK_INVENTORY_MAX && m->piece.data.size <= LINK_PIECE_MAX;
     case LINK_JOINED:
     case LINK_WELCOME:
     case LINK_UPDATE:

@@ -28,6 +28,11 @@ enum {
     LINK_AGENT_FRAME_MAX = 72 << 10,  /* payload of any other frame from an agent */
     LINK_NODE_FRAME_MAX = 2 << 20,    /* payload of a frame from a node */
 
+    LINK_COPIES_MAX = 2048,        /* in the list of an agent, with those that are dropped */
+    LINK_BACKLOG_WINDOW = 64,      /* ranges and results with `is_backlog` that have no ACK yet */
+    LINK_PIECE_MAX = 64 << 10,     /* bytes of one PIECE */
+    LINK_INVENTORY_MAX = 16 << 20, /* bytes of an encoded inventory */
+
     LINK_BEAT_MS = 10 * 1000,
     LINK_BEAT_LEASED_MS = 1000,  /* while the agent has a movable attempt */
     LINK_SILENCE_MS = 33 * 1000, /* without a beat, a node gives the host up */
@@ -38,12 +43,17 @@ enum {
 enum link_type {
     LINK_UNKNOWN = 0, /* of a newer peer: skip it */
     /* from the agent: */
-    LINK_JOIN = 1,   /* hello */
-    LINK_HELLO = 2,  /* hello */
-    LINK_BEAT = 3,   /* beat */
-    LINK_FACTS = 4,  /* facts */
-    LINK_OUTPUT = 5, /* output */
-    LINK_REPORT = 6, /* report */
+    LINK_JOIN = 1,       /* hello */
+    LINK_HELLO = 2,      /* hello */
+    LINK_BEAT = 3,       /* beat */
+    LINK_FACTS = 4,      /* facts */
+    LINK_OUTPUT = 5,     /* output */
+    LINK_REPORT = 6,     /* report */
+    LINK_COPY = 7,       /* copy */
+    LINK_LISTED = 8,     /* no body: each copy has had its COPY on this link */
+    LINK_RANGE = 9,      /* range */
+    LINK_INVENTORY = 10, /* piece, with only `digest` and `size` */
+    LINK_PIECE = 11,     /* piece */
     /* from the node: */
     LINK_JOINED = 64,  /* welcome */
     LINK_WELCOME = 65, /* welcome */
@@ -55,6 +65,10 @@ enum link_type {
     LINK_RESEND = 71,  /* output, without data */
     LINK_ACK = 72,     /* ack */
     LINK_PROBE = 73,   /* probe */
+    LINK_JOB = 74,     /* order */
+    LINK_DROP = 75,    /* order */
+    LINK_FORGET = 76,  /* order, with only `job` */
+    LINK_ASK = 77,     /* piece, with only `job` and `offset` */
 };
 
 struct link_attempt {
@@ -100,6 +114,64 @@ struct link_report {
     struct run_report report;
     uint64_t stream_bytes; /* FINISHED: size of the output stream, if a node must store it; else 0 */
     int64_t waited_ms;     /* since the agent first sent this result, on any link */
+    /* Only for an attempt that the agent has decided. `report.execution` is then the id of the run of that due time. */
+    struct id job;
+    int64_t due_ms;
+    uint32_t job_version;
+    int64_t retry_at_ms; /* FINISHED: when the next attempt starts; 0: this was the last one */
+    bool is_catchup;     /* started late by the missed-run policy */
+    bool is_backlog;     /* it ended before this link began, or waited behind such results */
+    bool has_more;       /* further results or ranges of this job wait in the backlog */
+};
+
+/* Consecutive due times of an autonomous job that ended alike. Its ACK is {job, number}. */
+struct link_range {
+    struct id job;
+    uint32_t number; /* chosen by the agent */
+    int64_t first_ms, last_ms;
+    uint64_t count;   /* at least 1 */
+    uint32_t outcome; /* enum run_status: one that has ended, also for skipped and missed due times */
+    uint32_t reason;  /* enum reason */
+    bool has_more;    /* as in link_report */
+};
+
+/* The values are part of the encoding. */
+enum link_copy_stage {
+    LINK_COPY_ACTIVE = 1,
+    LINK_COPY_ADOPTING = 2,   /* stored; cron still has the line */
+    LINK_COPY_STOOD_DOWN = 3, /* the line is back, or the file is gone; see `text` */
+    LINK_COPY_FAILED = 4,     /* the copy with that stamp cannot be stored, adopted or run; see `text` */
+    LINK_COPY_DROPPING = 5,   /* it still decides, until the line is restored */
+    LINK_COPY_DROPPED = 6,    /* by DROP or by `chronos agent release`; listed until FORGET */
+};
+
+/* The state of one copy on the host. */
+struct link_copy {
+    struct id job;
+    uint64_t stamp;      /* of the newest JOB, also if that has failed */
+    uint32_t version;    /* of the job */
+    int64_t changed_ms;  /* the job's time of change */
+    uint32_t stage;      /* enum link_copy_stage */
+    int64_t last_due_ms; /* all due times up to this one are decided; final if DROPPED */
+    bool has_results;    /* DROPPED: attempts of the job run, or results have no ACK yet */
+    char name[JOB_NAME_TEXT_SIZE];
+    char text[LINK_TEXT_SIZE];
+};
+
+struct link_order {
+    struct id job;
+    uint64_t stamp;    /* JOB: never 0 */
+    struct bytes copy; /* JOB: encoded by execute/job_copy.h; has secrets */
+    bool keeps_line;   /* DROP: the line stays a comment */
+};
+
+/* A part of the encoded inventory, or of the document of a job. */
+struct link_piece {
+    struct id job;                    /* zero: the inventory */
+    uint8_t digest[LINK_DIGEST_SIZE]; /* link_digest of the whole; zero if `size` is 0 */
+    uint32_t size;                    /* of the whole; 0: the inventory is turned off, or there is no such copy */
+    uint32_t offset;
+    struct bytes data; /* from `offset` on: LINK_PIECE_MAX bytes, or the rest */
 };
 
 struct link_welcome {
@@ -173,12 +245,17 @@ struct link_message {
         struct link_lease lease;
         struct link_assign assign;
         struct link_cancel cancel;
+        struct link_range range;
+        struct link_copy copy;
+        struct link_order order;
+        struct link_piece piece;
         struct link_attempt ack;
         struct link_attempt probe; /* number 0: asks for a BEAT. Otherwise an agent that lacks it reports it lost */
     };
 };
 
-/* Appends a frame. `body` points to the struct that the type names. On failure, sets the buffer's `failed`. */
+/* Appends a frame. `body` points to the struct that the type names; NULL: it names none. On failure, sets the buffer's
+ * `failed`. */
 void link_encode(enum link_type type, const void *body, struct buffer *out);
 /* Decodes the frame at the start of `input`; each `struct bytes` of the message is borrowed from it. OK with
  * *ret_size 0: the frame is not complete. MALFORMED, TOO_LARGE: close the link; *ret is then undefined. */
