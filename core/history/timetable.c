@@ -139,6 +139,7 @@ enum status era_compile(struct timetable *timetable, struct era *era, struct err
     era->start_ms = time_of(era->document, "start_at");
     era->end_ms = time_of(era->document, "end_at");
     from.options.job = &timetable->spec.id;
+    from.options.allows_reboot = true;
     from.options.from_anchor = era->start_ms > 0; /* as scheduler_compile */
     enum status status = zone_table_get(timetable->zones, from.timezone, &zone, err);
     return status != STATUS_OK

@@ -76,6 +76,7 @@ enum status spec_compile(struct zone_table *zones, const struct job_spec *spec, 
                                              .dst_overlap = spec->dst_overlap,
                                              .day_match = spec->day_match,
                                              .job = &spec->id,
+                                             .allows_reboot = true,
                                              .from_anchor = spec->rules.start_ms > 0}; /* as scheduler_compile */
     enum status status = zone_table_get(zones, spec->timezone, &zone, err);
     return status != STATUS_OK

@@ -323,7 +323,7 @@ static void append_member(const union member *member, struct buffer *out)
         repeat_describe(&member->repeat, out);
         break;
     case MEMBER_MANUAL:
-        buffer_append_string(out, "only when triggered");
+        buffer_append_string(out, member->manual.is_reboot ? "when the host starts" : "only when triggered");
         break;
     }
 }

@@ -237,6 +237,14 @@ bool schedule_is_manual(const struct schedule *schedule)
     return all_of_kind(schedule, MEMBER_MANUAL);
 }
 
+bool schedule_has_reboot(const struct schedule *schedule)
+{
+    for (uint8_t i = 0; i < schedule->count; i++)
+        if (schedule->members[i].kind == MEMBER_MANUAL && schedule->members[i].manual.is_reboot)
+            return true;
+    return false;
+}
+
 bool schedule_is_once(const struct schedule *schedule)
 {
     return all_of_kind(schedule, MEMBER_AT);

@@ -31,6 +31,7 @@ struct schedule_options {
     enum day_match day_match;
     const struct id *job; /* for which H picks its values; borrowed for the call; NULL: those of no job */
     bool from_anchor;     /* @every is due at the anchor, too */
+    bool allows_reboot;   /* @reboot is valid: for an autonomous job, and for each stored schedule */
 };
 
 struct schedule;
@@ -61,7 +62,8 @@ struct schedule_cursor schedule_cursor_of(const struct schedule *schedule);
 /* As schedule_next. from_ms must not be earlier than in the call before. */
 bool schedule_cursor_next(struct schedule_cursor *cursor, int64_t from_ms, int64_t *ret_ms);
 
-bool schedule_is_manual(const struct schedule *schedule);  /* only @manually */
+bool schedule_is_manual(const struct schedule *schedule);  /* only @manually and @reboot: never due by time */
+bool schedule_has_reboot(const struct schedule *schedule); /* contains @reboot */
 bool schedule_is_once(const struct schedule *schedule);    /* only @at */
 bool schedule_has_end(const struct schedule *schedule);    /* only @at and R<n>/: there is a last slot */
 bool schedule_is_repeat(const struct schedule *schedule);  /* only R<n>/ */

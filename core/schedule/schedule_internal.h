@@ -59,8 +59,14 @@ struct repeat {
     int64_t elapsed_ms, start_ms;
 };
 
+struct manual {
+    uint8_t kind;
+    bool is_reboot;
+};
+
 union member {
     uint8_t kind;
+    struct manual manual;
     struct cron cron;
     struct every every;
     struct at at;

@@ -15,7 +15,7 @@ static const struct {
     {"@YEARLY", "0 0 1 1 *"}, {"@ANNUALLY", "0 0 1 1 *"}, {"@MONTHLY", "0 0 1 * *"},
     {"@WEEKLY", "0 0 * * 0"}, {"@DAILY", "0 0 * * *"},    {"@MIDNIGHT", "0 0 * * *"},
     {"@HOURLY", "0 * * * *"}, {"@EVERY", NULL},           {"@AT", NULL},
-    {"@MANUALLY", NULL},
+    {"@MANUALLY", NULL},      {"@REBOOT", NULL},
 };
 enum { MACRO_COUNT = sizeof macros / sizeof macros[0] };
 
@@ -108,10 +108,8 @@ static enum status parse_macro(const char *text, size_t size, int64_t anchor_ms,
         word++;
     for (rest = word; rest < size && (text[rest] == ' ' || text[rest] == '\t');)
         rest++;
-    if (text_is(text, word, "@REBOOT"))
-        return error_set(err, STATUS_INVALID,
-                         "@reboot is not supported: a job belongs to the cluster, not to the "
-                         "start of one machine; use a systemd unit (WantedBy=multi-user.target)");
+    if (text_is(text, word, "@REBOOT") && !options.allows_reboot)
+        return error_set(err, STATUS_INVALID, "@reboot needs a job on hosts with autonomous: true");
     if (text_is(text, word, "@EVERY"))
         return parse_every(text + rest, size - rest, anchor_ms, options.from_anchor, ret, err);
     if (text_is(text, word, "@AT"))
@@ -123,7 +121,8 @@ static enum status parse_macro(const char *text, size_t size, int64_t anchor_ms,
             return error_set(err, STATUS_INVALID, "%s: nothing is allowed after it", quoted(text, word, shown));
         if (macros[i].cron != NULL)
             return cron_parse(macros[i].cron, strlen(macros[i].cron), options.day_match, options.job, &ret->cron, err);
-        ret->kind = MEMBER_MANUAL;
+        ret->manual.kind = MEMBER_MANUAL;
+        ret->manual.is_reboot = text_is(text, word, "@REBOOT");
         return STATUS_OK;
     }
     return unknown_macro(text, word, err);

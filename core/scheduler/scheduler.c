@@ -109,6 +109,7 @@ enum status scheduler_compile(const struct scheduler *s, const struct job_spec *
                                        .dst_overlap = spec->dst_overlap,
                                        .day_match = spec->day_match,
                                        .job = &spec->id,
+                                       .allows_reboot = true,
                                        .from_anchor = has_start};
     enum status status = zone_table_get(s->zones, spec->timezone, &zone, err);
     if (status != STATUS_OK)

@@ -243,8 +243,7 @@ static void test_text_refusals(void **state)
                              "@at for a single instant"},
         {"TZ=Europe/Berlin 0 0 * * *", "a TZ= prefix is not supported; use the job's timezone field"},
         {"CRON_TZ=UTC 0 0 * * *", "a TZ= prefix is not supported; use the job's timezone field"},
-        {"@reboot", "@reboot is not supported: a job belongs to the cluster, not to the start of one machine; use "
-                    "a systemd unit (WantedBy=multi-user.target)"},
+        {"@reboot", "@reboot needs a job on hosts with autonomous: true"},
         {"@dayly", "\"@dayly\" is not a known macro (nearest: @daily)"},
         {"@Hourli", "\"@Hourli\" is not a known macro (nearest: @hourly)"},
         {"@manual", "\"@manual\" is not a known macro (nearest: @manually)"},
