@@ -1,5 +1,5 @@
 # A library with everything except main, so that tests can link it.
-chronos_module(ctl EXCEPT main.c USES chronos_sandbox chronos_base chronos_auth chronos_schedule chronos_yaml chronos_state PkgConfig::YAML PkgConfig::CURL)
+chronos_module(ctl EXCEPT main.c USES chronos_sandbox chronos_base chronos_auth chronos_schedule chronos_cron chronos_yaml chronos_state PkgConfig::YAML PkgConfig::CURL)
 # Two tables of the server, without the rest of their modules.
 target_sources(chronos_ctl PRIVATE ../job/fields.c ../options/forms.c)
 if(ICAL_FOUND)

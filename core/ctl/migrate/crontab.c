@@ -5,9 +5,10 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "cron/command_name.h"
+#include "cron/lines.h"
 #include "ctl/manifest/object_index.h"
 #include "ctl/migrate/command.h"
-#include "ctl/migrate/crontab_lines.h"
 #include "ctl/migrate/crontab_users.h"
 #include "ctl/migrate/schedules.h"
 #include "ctl/migrate/shell.h"

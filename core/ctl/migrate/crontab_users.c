@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "ctl/migrate/crontab_lines.h"
+#include "cron/lines.h"
 #include "ctl/migrate/schedules.h"
 
 enum { USER_SIZE = 64, VALUE_MAX = 1 << 20, FOLDERS_MAX = 32 /* of a PATH that are searched */ };

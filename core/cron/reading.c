@@ -1,4 +1,4 @@
-#include "ctl/migrate/schedules.h"
+#include "cron/reading.h"
 
 #include "base/clock.h"
 

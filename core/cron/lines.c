@@ -1,4 +1,4 @@
-#include "ctl/migrate/crontab_lines.h"
+#include "cron/lines.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* Follows entry.c of cron 3.0pl1-162, including its peculiarities: the first invalid character ends the list of a
  * field, and the rest of the word is ignored; a range that runs backwards has no values; a step may be larger than the
  * field. */
-#include "ctl/migrate/schedules.h"
+#include "cron/fields.h"
 
 #include <string.h>
 

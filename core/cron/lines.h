@@ -1,7 +1,7 @@
 /* Lines of a crontab: variables, and the meaning of "%" in a command. Follows load_env and child_process of cron
  * 3.0pl1. */
-#ifndef CHRONOS_CTL_MIGRATE_CRONTAB_LINES_H
-#define CHRONOS_CTL_MIGRATE_CRONTAB_LINES_H
+#ifndef CHRONOS_CRON_LINES_H
+#define CHRONOS_CRON_LINES_H
 
 #include <stdbool.h>
 

@@ -1,0 +1,1 @@
+chronos_module(cron USES chronos_base chronos_schedule PkgConfig::CRYPTO)

@@ -1,0 +1,47 @@
+/* The cron of a machine, and its files. All functions block, and change nothing. Paths are those on the host, without
+ * the root. */
+#ifndef CHRONOS_CRON_SYSTEM_H
+#define CHRONOS_CRON_SYSTEM_H
+
+#include <sys/stat.h>
+
+#include "base/error.h"
+#include "cron/entry.h"
+#include "cron/obstacle.h"
+
+enum { CRON_FILE_SIZE_MAX = 4 << 20, CRON_DEFAULT_PATH_SIZE = 256 };
+
+struct cron_system {
+    /* "" for this machine; borrowed. Another folder is for tests: it has Debian's cron unless it has a program of cron,
+     * its files may belong to the caller in place of any user, and users are those of its etc/passwd, if it has one. */
+    const char *root;
+    bool is_installed;
+    enum cron_flavour flavour;
+    char zone[CRON_ZONE_MAX + 1]; /* "": it has no name */
+    char default_path[CRON_DEFAULT_PATH_SIZE];
+};
+void cron_system_read(const char *root, struct cron_system *ret);
+
+/* True for /etc/crontab, and for a file directly in /etc/cron.d or in a spool of users' crontabs. */
+bool cron_path_is_crontab(const char *path);
+/* The owner of a user's crontab: "ann" for /var/spool/cron/crontabs/ann. Points into `path`; NULL for other files. */
+const char *cron_path_owner(const char *path);
+
+struct cron_file {
+    struct buffer text;
+    struct stat status;       /* of the descriptor that was read */
+    enum cron_note_kind note; /* after a failure: UNREADABLE, HUGE, LINK or SPECIAL */
+};
+/* Reads a regular file. Follows no link in the last part of the path, and opens no FIFO or device. NOT_FOUND: there is
+ * no such file; IO: see `note`. Call cron_file_deinit in any case. */
+must_use enum status cron_file_read(const char *root, const char *path, struct cron_file *ret, struct error *err);
+void cron_file_deinit(struct cron_file *file); /* erases the text */
+
+/* Why cron ignores this whole crontab, or NONE. Asks for users, which can be slow. *ret_line: the line that causes it,
+ * or 0. */
+enum cron_obstacle cron_file_obstacle(const struct cron_system *system, const char *path, const struct cron_file *file,
+                                      uint32_t *ret_line);
+/* False also if the lookup fails. `ret_uid` may be NULL. */
+bool cron_system_has_user(const struct cron_system *system, const char *name, uid_t *ret_uid);
+
+#endif
