@@ -1,0 +1,35 @@
+/* What one host has reported about one autonomous job: its due times as merged ranges. They outlive retention. */
+#ifndef CHRONOS_STATE_RESULTS_LEDGER_H
+#define CHRONOS_STATE_RESULTS_LEDGER_H
+
+#include "state/state.h"
+
+enum { LEDGER_RANGES_MAX = 64 }; /* beyond it, the two oldest become one of mixed results */
+
+struct result_range {
+    int64_t after_ms; /* the host had no due time in (after_ms, first_ms) */
+    int64_t first_ms, last_ms;
+    int64_t count, failed, skipped; /* due times; the last two are parts of the first */
+    enum run_status outcome;        /* PENDING: mixed results */
+    enum reason reason;
+};
+struct ledger {
+    int64_t behind_ms; /* a stamp: the newest report announced further ones; 0: it did not */
+    uint32_t count;
+    struct result_range ranges[LEDGER_RANGES_MAX + 1]; /* ascending, without overlaps */
+};
+
+/* Empty if the host has reported nothing. `job`: its serial. */
+must_use enum status state_get_ledger(struct state_view *view, uint64_t job, uint32_t host, struct ledger *ret,
+                                      struct error *err);
+/* The range with after_ms < due_ms <= last_ms; NULL: the host has not reported on that time. Borrowed. */
+const struct result_range *ledger_find(const struct ledger *ledger, int64_t due_ms);
+int64_t ledger_last_ms(const struct ledger *ledger); /* the newest due time that is reported; 0: none */
+
+/* Adds what is new in `range`. False: nothing is. */
+bool ledger_add(struct ledger *ledger, struct result_range range);
+int64_t ledger_failures_in_row(const struct ledger *ledger); /* since the newest success */
+void ledger_encode(const struct ledger *ledger, struct buffer *out);
+must_use enum status ledger_decode(struct bytes row, struct ledger *ret, struct error *err);
+
+#endif
