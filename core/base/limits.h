@@ -62,6 +62,14 @@ enum {
     ROLLOUT_GROUPS_KEPT = 16,             /* outputs of successes */
     ROLLOUT_OUTPUT_BYTES_KEPT = 64 << 10, /* of these and of the outputs of failures */
 
+    /* Copies of autonomous jobs. */
+    HOST_COPIES_MAX = 1000, /* of one host; also the autonomous jobs that name one host, with those that have `all` */
+    COPIES_MAX = 1000000,   /* of all hosts: every member keeps a row for each */
+    COPY_TEXT_MAX = 255,    /* bytes of an agent's reason why a copy has failed or stands down */
+    COPY_PATH_MAX = 511,    /* bytes of the path of a crontab that is adopted from */
+    COPY_DROPPED_KEPT_DAYS = 30, /* a host may report on a copy at least so long after its drop */
+    HOST_TOMBSTONES_MAX = 20000, /* keys of removed hosts; beyond it the oldest one is forgotten */
+
     /* Log entries (docs/internals/formats.md, "Log"). */
     ENTRY_SIZE_MAX = 1 << 20,
     DECISIONS_PER_ENTRY_MAX = 512,

@@ -351,6 +351,7 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
         break;
     case CHANGE_HOST_SETUP:
     case CHANGE_HOST_RUN:
+    case CHANGE_COPY:
     case CHANGE_DROPPED:
     case CHANGE_PLUGIN:
         break;

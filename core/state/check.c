@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "state/copies/keys_internal.h"
 #include "state/hosts/keys_internal.h"
 #include "state/rows/audit.h"
 #include "state/state_internal.h"
@@ -250,7 +251,9 @@ static void check_hosts(struct check *c, struct bytes key, struct bytes row)
 {
     enum state_table table;
     struct fleet_key needed;
-    if (hosts_row_needs(c->table, key, row, &table, &needed) && !is_there(c, table, FLEET_BYTES(needed)))
+    const bool needs = c->table == STATE_COPIES ? copies_row_needs(key, row, &table, &needed)
+                                                : hosts_row_needs(c->table, key, row, &table, &needed);
+    if (needs && !is_there(c, table, FLEET_BYTES(needed)))
         PROBLEM(c, key, "the row of %s that it needs is not there", state_table_name(table));
 }
 
@@ -315,6 +318,7 @@ static void check_relations(struct check *c, struct bytes key, struct bytes row)
     case STATE_FLEET:
     case STATE_ROLLOUTS:
     case STATE_HOST_RUNS:
+    case STATE_COPIES:
         check_hosts(c, key, row);
         return;
     case STATE_RESOURCES:
@@ -323,6 +327,7 @@ static void check_relations(struct check *c, struct bytes key, struct bytes row)
     case STATE_RANGES:     /* their jobs may be deleted */
     case STATE_NODES:
     case STATE_META:
+    case STATE_INVENTORY:
     case STATE_TABLE_COUNT:
         return;
     }

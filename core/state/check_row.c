@@ -1,6 +1,7 @@
 /* Whether a row is valid for its table and key. For tables that others wrote: snapshots, `chronos store check`. */
 #include <string.h>
 
+#include "state/copies/keys_internal.h"
 #include "state/hosts/keys_internal.h"
 #include "state/rows/alerts.h"
 #include "state/rows/audit.h"
@@ -283,5 +284,7 @@ enum status state_check_row(enum state_table table, struct bytes key, struct byt
     };
     static_assert(sizeof checks / sizeof checks[0] == STATE_HOSTS, "each table has its check");
     assert(table < STATE_TABLE_COUNT);
+    if (table == STATE_COPIES)
+        return copies_check_row(key, row, err);
     return table < STATE_HOSTS ? checks[table](key, row, err) : hosts_check_row(table, key, row, err);
 }

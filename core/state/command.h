@@ -55,6 +55,14 @@ enum command_type {
     COMMAND_HOST_REPORT = 37,
     COMMAND_HOST_STEP = 38,
     COMMAND_ROLLOUT_CONTROL = 39,
+    COMMAND_COPY_ADOPT = 40, /* this one to HANDOVER: state/copies/commands.h */
+    COMMAND_COPY_DROP = 41,
+    COMMAND_COPY_CONFIRM = 42,
+    COMMAND_COPY_FETCH = 43,
+    COMMAND_COPY_DOCUMENT = 44,
+    COMMAND_HANDOVER = 45,
+    COMMAND_DUE_REPORT = 46,
+    COMMAND_INVENTORY = 47,
 };
 enum {
     COMMAND_FORMAT = 1,
@@ -79,16 +87,17 @@ enum {
     COMMAND_FIELD_TAKEN_BY = 8,
     COMMAND_FIELD_CREDENTIAL = 9, /* level 3: struct command_credential */
     COMMAND_FIELD_OWN = 64,
-    COMMAND_FIELD_NODE = COMMAND_FIELD_OWN,      /* of DRAIN: drain.name */
-    COMMAND_FIELD_DEPENDS = COMMAND_FIELD_OWN,   /* of JOB_PUT: struct depends_item, packed */
-    COMMAND_FIELD_SHOWN = COMMAND_FIELD_OWN + 1, /* of JOB_PUT, empty: audit.after is the document with `enabled` */
-    COMMAND_FIELD_TRIGGER = COMMAND_FIELD_OWN,   /* of TRIGGER: struct trigger_cause */
-    COMMAND_FIELD_FOUND = COMMAND_FIELD_OWN,     /* of NODE_UP: surviving runs, {id execution, u32 attempt}, packed */
-    COMMAND_FIELD_AUDIT = COMMAND_FIELD_OWN,     /* of SWEEP: i64, deletes rows of `audit` that are older */
-    COMMAND_FIELD_KEPT = COMMAND_FIELD_OWN + 1,  /* of SWEEP: u32, see sweep_add_kept */
-    COMMAND_FIELD_TAIL = COMMAND_FIELD_OWN,      /* of PING: ping.tail */
-    COMMAND_FIELD_RID = COMMAND_FIELD_OWN + 1,   /* of PING: i64, ping.rid */
-    COMMAND_FIELD_TIMES = COMMAND_FIELD_OWN,     /* of FOLLOW: struct source_times for each event */
+    COMMAND_FIELD_NODE = COMMAND_FIELD_OWN,        /* of DRAIN: drain.name */
+    COMMAND_FIELD_DEPENDS = COMMAND_FIELD_OWN,     /* of JOB_PUT: struct depends_item, packed */
+    COMMAND_FIELD_SHOWN = COMMAND_FIELD_OWN + 1,   /* of JOB_PUT, empty: audit.after is the document with `enabled` */
+    COMMAND_FIELD_TRIGGER = COMMAND_FIELD_OWN,     /* of TRIGGER: struct trigger_cause */
+    COMMAND_FIELD_FOUND = COMMAND_FIELD_OWN,       /* of NODE_UP: surviving runs, {id execution, u32 attempt}, packed */
+    COMMAND_FIELD_AUDIT = COMMAND_FIELD_OWN,       /* of SWEEP: i64, deletes rows of `audit` that are older */
+    COMMAND_FIELD_KEPT = COMMAND_FIELD_OWN + 1,    /* of SWEEP: u32, see sweep_add_kept */
+    COMMAND_FIELD_TAIL = COMMAND_FIELD_OWN,        /* of PING: ping.tail */
+    COMMAND_FIELD_RID = COMMAND_FIELD_OWN + 1,     /* of PING: i64, ping.rid */
+    COMMAND_FIELD_TIMES = COMMAND_FIELD_OWN,       /* of FOLLOW: struct source_times for each event */
+    COMMAND_FIELD_KEEPS_LINES = COMMAND_FIELD_OWN, /* of JOB_DELETE, empty: see job_delete_keep_lines */
     COMMAND_FIELD_SCHEDULED = COMMAND_FIELD_OWN + 1,
     COMMAND_FIELD_VERSION = COMMAND_FIELD_OWN + 2,
     COMMAND_FIELD_EVENTS = COMMAND_FIELD_OWN + 3,

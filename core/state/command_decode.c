@@ -42,7 +42,8 @@ static uint16_t own_count(enum command_type type)
         return COMMAND_FIELD_KEPT - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_PING)
         return COMMAND_FIELD_RID - COMMAND_FIELD_OWN + 1;
-    return type == COMMAND_DRAIN || type == COMMAND_NODE_UP || type == COMMAND_FOLLOW ? 1 : 0;
+    return type == COMMAND_DRAIN || type == COMMAND_NODE_UP || type == COMMAND_FOLLOW || type == COMMAND_JOB_DELETE ? 1
+                                                                                                                    : 0;
 }
 
 /* The member that a field of struct audit_entry belongs to; NULL: it is another field. */

@@ -86,6 +86,9 @@ enum state_change_kind {
      * `reason` are those of the end, and `is_new_status` is false if it had ended before, or if the run moves to
      * another host. */
     CHANGE_HOST_RUN,
+    /* host, `execution` = id of the job, serial (0: the job is deleted or unknown), `row` = struct copy_row, encoded;
+     * empty: it is deleted */
+    CHANGE_COPY,
 };
 struct state_change {
     enum state_change_kind kind;
@@ -246,6 +249,8 @@ enum state_table {
     STATE_FLEET,
     STATE_ROLLOUTS,
     STATE_HOST_RUNS,
+    STATE_COPIES, /* state/copies/read.h */
+    STATE_INVENTORY,
     STATE_TABLE_COUNT,
     STATE_TABLES_RELEASED = STATE_RESOURCES /* those of feature level 1 */
 };

@@ -34,7 +34,7 @@ static enum status dispatch(struct apply *a, enum command_type type)
 {
     if (type >= COMMAND_RESOURCE_PUT && type <= COMMAND_PING_EXTEND && !a->is_tagged)
         return apply_malformed(a); /* these exist in format 2 alone */
-    if (type >= COMMAND_OWE && type <= COMMAND_ROLLOUT_CONTROL && !a->is_level_3)
+    if (type >= COMMAND_OWE && type <= COMMAND_INVENTORY && !a->is_level_3)
         return apply_malformed(a);
     switch (type) {
     case COMMAND_NOOP:
@@ -115,6 +115,19 @@ static enum status dispatch(struct apply *a, enum command_type type)
         return apply_host_step(a);
     case COMMAND_ROLLOUT_CONTROL:
         return apply_rollout_control(a);
+    case COMMAND_COPY_ADOPT:
+    case COMMAND_COPY_DROP:
+    case COMMAND_COPY_CONFIRM:
+    case COMMAND_COPY_FETCH:
+    case COMMAND_COPY_DOCUMENT:
+    case COMMAND_HANDOVER:
+        break;
+
+    case COMMAND_DUE_REPORT:
+        break;
+
+    case COMMAND_INVENTORY:
+        break;
     }
     return error_set(a->err, STATUS_NOT_IMPLEMENTED,
                      "the command has type %u, written by a newer version of Chronos; skipping it would let the "

@@ -49,14 +49,14 @@ static void end_size(struct buffer *out, size_t begin, size_t size)
         store_le32(out->data + begin - 4, (uint32_t)size);
 }
 
-static void put_item(struct buffer *out, const void *item, const struct member_field *table, size_t count)
+void put_item(struct buffer *out, const void *item, const struct member_field *table, size_t count)
 {
     const size_t begin = begin_size(out);
     put_members(out, item, table, count);
     end_size(out, begin, out->size - begin);
 }
 
-static void take_item(struct reader *r, void *ret, size_t size, const struct member_field *table, size_t count)
+void take_item(struct reader *r, void *ret, size_t size, const struct member_field *table, size_t count)
 {
     const struct bytes item = take_blob(r);
     struct reader fields = reader_of(item.data, item.size);
@@ -65,7 +65,7 @@ static void take_item(struct reader *r, void *ret, size_t size, const struct mem
     r->failed |= fields.failed;
 }
 
-static void end_command(struct buffer *out)
+void end_command(struct buffer *out)
 {
     fields_end(out, fields_begin(out));
 }

@@ -146,7 +146,7 @@ bool reason_loses_time(enum reason reason)
            reason == REASON_QUEUE_FULL || reason == REASON_RESTORED || reason_is_team(reason) ||
            reason == REASON_NO_HOST || reason == REASON_HOST_ABSENT || reason == REASON_HOST_REMOVED ||
            reason == REASON_HOST_PAUSED || reason == REASON_HOST_DRAINING || reason == REASON_HOST_LOST ||
-           reason == REASON_ROLLOUT;
+           reason == REASON_ROLLOUT || reason == REASON_NOT_REPORTED;
 }
 
 bool reason_is_team(enum reason reason)

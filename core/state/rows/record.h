@@ -88,7 +88,11 @@ enum {
     X(HOST_REMOVED, "host_removed", "The host was removed.")                                                           \
     X(SPREAD, "spread", "The host starts at its own offset within spread.")                                            \
     X(ROLLOUT, "rollout", "The rollout is paused, or other hosts come first (at_once, first).")                        \
-    X(ROLLOUT_STOPPED, "rollout_stopped", "The rollout stopped, because other hosts failed (stop_after, first).")
+    X(ROLLOUT_STOPPED, "rollout_stopped", "The rollout stopped, because other hosts failed (stop_after, first).")      \
+    X(NOT_REPORTED, "not_reported", "The host decides this due time by itself, and has not reported it.")              \
+    X(HANDOVER, "handover", "The job waits until the hosts that had it have confirmed their last due time.")           \
+    X(STOOD_DOWN, "stood_down", "The line is back in the crontab, so cron runs it.")                                   \
+    X(HOST_RESTART, "host_restart", "The host restarted before the run ended.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")
@@ -228,7 +232,9 @@ enum {
     MARKS_IS_QUARANTINED = 32,
     MARKS_DISABLED_ITSELF = 64,    /* level 3: no person disabled it */
     MARKS_LAST_IS_TRIGGERED = 128, /* level 3: last_run_ms is the time of a person's trigger */
-    MARKS_FLAGS_ALL = 255
+    MARKS_HAS_COPIES = 256,        /* level 3: it is autonomous, or agents may have decided times after its mark */
+    MARKS_AWAITS_HANDOVER = 512,   /* level 3: no due time is decided until old copies are dropped */
+    MARKS_FLAGS_ALL = 1023
 };
 #define METRICS_TAG "metrics=true" /* the metrics of these jobs come before those of others */
 enum { JOB_MARKS_SIZE = 64, JOB_MARKS_SIZE_MAX = 80 };

@@ -42,6 +42,8 @@ static const struct member_field rule_fields[] = {
     INT(38, job_rules, stop_after_percent),
     INT(39, job_rules, first),
     INT(40, job_rules, spread_ms),
+    INT(41, job_rules, is_autonomous),
+    TEXTS(42, job_rules, cron_entry),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),         BYTES(2, run_extras, backfill),       INT(3, run_extras, no_dependents),

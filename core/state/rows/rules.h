@@ -41,6 +41,8 @@ struct job_rules {
     int64_t at_once, at_once_percent; /* at most one of the two, as with stop_after; these count only with `all` */
     int64_t stop_after, stop_after_percent;
     int64_t first, spread_ms;
+    int64_t is_autonomous;   /* 1: the agents decide its due times (state/copies/rows.h) */
+    struct bytes cron_entry; /* one text: the id of the entry that it has adopted; empty: none */
     /* Of a notifier: */
     int64_t tells;         /* a bit for each enum job_event */
     int64_t tells_repeats; /* 1: of each failure, not only of the first in a row */

@@ -1,0 +1,104 @@
+/* Copies of autonomous jobs (feature level 3; docs/internals/formats.md, "Copies"). The agent that has a copy decides
+ * its due times. These structs borrow nothing. Times are wall-clock times. */
+#ifndef CHRONOS_STATE_COPIES_ROWS_H
+#define CHRONOS_STATE_COPIES_ROWS_H
+
+#include "state/hosts/rows.h"
+
+/* Users see these names. Numbers are on disk: append only. */
+#define COPY_STAGE_TABLE(X)                                                                                            \
+    X(PENDING, "pending")       /* to be sent, or to be adopted */                                                     \
+    X(ACTIVE, "active")         /* the host lags if `stamp` is not the present one */                                  \
+    X(DROPPING, "dropping")     /* the agent is to drop it */                                                          \
+    X(DROPPED, "dropped")       /* it has. The row stays for late reports; lists leave it out */                       \
+    X(STOOD_DOWN, "stood_down") /* the line of the crontab came back */                                                \
+    X(FAILED, "failed")                                                                                                \
+    X(UNKNOWN, "unknown") /* the cluster does not know the job, or not that this host has it */                        \
+    X(NEWER, "newer")     /* the cluster knows the job in an older form */
+#define X(symbol, text) COPY_##symbol,
+enum copy_stage { COPY_STAGE_TABLE(X) COPY_STAGE_COUNT };
+#undef X
+const char *copy_stage_name(enum copy_stage stage);
+bool copy_stage_parse(const char *text, enum copy_stage *ret);
+
+enum { COPY_TEXT_SIZE = COPY_TEXT_MAX + 1, COPY_PATH_SIZE = COPY_PATH_MAX + 1, CRON_ENTRY_TEXT_SIZE = 72 };
+
+/* The line that a host is to adopt, as its inventory showed it. */
+struct copy_source {
+    char path[COPY_PATH_SIZE];
+    uint8_t digest[HOST_DIGEST_SIZE]; /* of the file; a shorter one is filled with zeros */
+    int64_t line;
+};
+
+/* What an agent has of a job. */
+struct copy_held {
+    int64_t version, updated_ms; /* of the job (struct job_row); version 0: the agent has confirmed none */
+    int64_t stamp;
+};
+
+/* One row for each job and host. It exists before the job is sent, and outlives a deleted job until the drop. */
+struct copy_row {
+    struct id job;
+    uint32_t host;
+    int64_t stage;
+    int64_t since_ms;              /* of the stage */
+    int64_t epoch;                 /* changes with each order to take or to drop the copy; never 0 */
+    int64_t start_after_ms;        /* the copy has the due times after this one */
+    int64_t last_due_ms;           /* DROPPED, STOOD_DOWN: and up to this one */
+    struct copy_held held;         /* as confirmed */
+    char name[JOB_NAME_TEXT_SIZE]; /* of the job; for UNKNOWN, NEWER and a deleted job */
+    char text[COPY_TEXT_SIZE];     /* FAILED, STOOD_DOWN: why */
+    int64_t is_adopted;
+    struct copy_source source; /* if it is adopted; empty if the cluster learnt of the copy from the agent */
+    int64_t keeps_line;        /* DROPPING: 1: the line stays a comment */
+    int64_t is_forced;         /* DROPPING: 1: no other decider waits for it */
+    int64_t is_refused;        /* FAILED: 1: the host has HOST_COPIES_MAX copies; the cluster decides for it */
+    int64_t wants_document;    /* UNKNOWN, NEWER: 1: the agent is to send the document of the job */
+    /* For apply: */
+    int64_t earlier_after_ms, earlier_last_ms; /* the due times of earlier copies on this host lie in between */
+    int64_t ordered_ms;                        /* an order overrides what the agent has from before this time */
+    int64_t is_unsent, unsent_link;            /* no node can have sent it while the host is lost with this link */
+};
+void copy_row_encode(const struct copy_row *row, struct buffer *out);
+must_use enum status copy_row_decode(const struct id *job, uint32_t host, struct bytes row, struct copy_row *ret,
+                                     struct error *err);
+bool copy_is_live(const struct copy_row *copy);                /* the agent has it, or may have or get it */
+bool copy_covers(const struct copy_row *copy, int64_t due_ms); /* the agent decides that time, or may have */
+bool copy_takes_triggers(const struct copy_row *copy);         /* of an adopted job: the line is a comment there */
+
+/* The job of an UNKNOWN or NEWER copy, for its import. It is deleted when the copy changes. */
+struct copy_document {
+    int64_t anchor_ms, enabled;
+    struct bytes document; /* as in struct job_row; borrowed. An agent wrote it, so check it as a user's */
+};
+void copy_document_row_encode(const struct copy_document *row, struct buffer *out);
+must_use enum status copy_document_decode(struct bytes row, struct copy_document *ret, struct error *err);
+
+/* What the copies of one job share. */
+struct job_copies {
+    int64_t counts[COPY_STAGE_COUNT];
+    int64_t serial;      /* of the job; 0: it is deleted or unknown */
+    int64_t handover_ms; /* since when the new decider waits for old copies; 0: it does not */
+    /* For apply: */
+    int64_t live, awaited;          /* copy_is_live; those of them that a handover waits for */
+    int64_t start_after_ms;         /* of a new copy: the cluster may have assigned due times up to it */
+    int64_t reset_ms;               /* the schedule has changed or the job was enabled: earlier times are not due */
+    int64_t last_due_ms;            /* the newest of the dropped copies */
+    int64_t dropped_epoch;          /* copies with an earlier epoch are to be dropped: the job is deleted or released */
+    int64_t dropped_ms, keeps_line; /* when, and how */
+    int64_t forced_epoch;           /* likewise: nobody waits for them */
+    int64_t is_released;            /* 1: the job is deleted with its last copy */
+};
+void job_copies_encode(const struct job_copies *row, struct buffer *out);
+must_use enum status job_copies_decode(struct bytes row, struct job_copies *ret, struct error *err);
+
+/* Counts over all copies. */
+struct copy_census {
+    int64_t counts[COPY_STAGE_COUNT];
+    int64_t handovers;
+    int64_t tombstones, newest_tombstone;
+};
+void copy_census_encode(const struct copy_census *census, struct buffer *out);
+must_use enum status copy_census_decode(struct bytes row, struct copy_census *ret, struct error *err);
+
+#endif
