@@ -85,19 +85,35 @@ static const struct field report_fields[] = {
     FIELD(BOOL, link_report, is_catchup),
     FIELD(BOOL, link_report, is_backlog),
     FIELD(BOOL, link_report, has_more),
+    FIELD(NUMBER, link_report, after_ms),
     {0},
 };
 static const struct field range_fields[] = {
-    FIELD(RAW, link_range, job),        FIELD(NUMBER, link_range, number), FIELD(NUMBER, link_range, first_ms),
-    FIELD(NUMBER, link_range, last_ms), FIELD(NUMBER, link_range, count),  FIELD(NUMBER, link_range, outcome),
-    FIELD(NUMBER, link_range, reason),  FIELD(BOOL, link_range, has_more), {0},
+    FIELD(RAW, link_range, job),
+    FIELD(NUMBER, link_range, number),
+    FIELD(NUMBER, link_range, first_ms),
+    FIELD(NUMBER, link_range, last_ms),
+    FIELD(NUMBER, link_range, count),
+    FIELD(NUMBER, link_range, outcome),
+    FIELD(NUMBER, link_range, reason),
+    FIELD(BOOL, link_range, has_more),
+    FIELD(NUMBER, link_range, after_ms),
+    FIELD(NUMBER, link_range, job_version),
+    {0},
 };
 static const struct field copy_fields[] = {
-    FIELD(RAW, link_copy, job),          FIELD(NUMBER, link_copy, stamp),
-    FIELD(NUMBER, link_copy, version),   FIELD(NUMBER, link_copy, changed_ms),
-    FIELD(NUMBER, link_copy, stage),     FIELD(NUMBER, link_copy, last_due_ms),
-    FIELD(BOOL, link_copy, has_results), FIELD(TEXT, link_copy, name),
-    FIELD(TEXT, link_copy, text),        {0},
+    FIELD(RAW, link_copy, job),
+    FIELD(NUMBER, link_copy, stamp),
+    FIELD(NUMBER, link_copy, version),
+    FIELD(NUMBER, link_copy, changed_ms),
+    FIELD(NUMBER, link_copy, stage),
+    FIELD(NUMBER, link_copy, last_due_ms),
+    FIELD(BOOL, link_copy, has_results),
+    FIELD(TEXT, link_copy, name),
+    FIELD(TEXT, link_copy, text),
+    FIELD(BOOL, link_copy, is_adopted),
+    FIELD(NUMBER, link_copy, start_after_ms),
+    {0},
 };
 static const struct field order_fields[] = {
     FIELD(RAW, link_order, job),
@@ -311,8 +327,9 @@ static bool is_report(const struct run_report *report)
 
 static bool is_range(const struct link_range *range)
 {
-    return is_time(range->first_ms) && is_time(range->last_ms) && range->first_ms <= range->last_ms &&
-           range->count >= 1 && range->count <= (uint64_t)(range->last_ms - range->first_ms) + 1;
+    return is_time(range->after_ms) && is_time(range->first_ms) && is_time(range->last_ms) &&
+           range->first_ms <= range->last_ms && range->count >= 1 &&
+           range->count <= (uint64_t)(range->last_ms - range->first_ms) + 1;
 }
 
 static bool is_in_range(const struct link_message *m)
@@ -328,12 +345,13 @@ static bool is_in_range(const struct link_message *m)
     case LINK_RESEND:
         return m->output.data.size <= LINK_OUTPUT_PIECE_MAX && m->output.offset <= INT32_MAX;
     case LINK_REPORT:
-        return is_report(&m->report.report) && is_time(m->report.due_ms) && is_time(m->report.retry_at_ms);
+        return is_report(&m->report.report) && is_time(m->report.due_ms) && is_time(m->report.after_ms) &&
+               is_time(m->report.retry_at_ms);
     case LINK_RANGE:
         return is_range(&m->range);
     case LINK_COPY:
         return m->copy.stage >= LINK_COPY_ACTIVE && m->copy.stage <= LINK_COPY_DROPPED && is_time(m->copy.changed_ms) &&
-               is_time(m->copy.last_due_ms);
+               is_time(m->copy.start_after_ms) && is_time(m->copy.last_due_ms);
     case LINK_INVENTORY:
     case LINK_PIECE:
         return m->piece.size <= LINK_INVENTORY_MAX && m->piece.data.size <= LINK_PIECE_MAX;

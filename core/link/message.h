@@ -117,6 +117,7 @@ struct link_report {
     /* Only for an attempt that the agent has decided. `report.execution` is then the id of the run of that due time. */
     struct id job;
     int64_t due_ms;
+    int64_t after_ms; /* FINISHED: the due time that the copy decided before, or its start_after; 0: not known */
     uint32_t job_version;
     int64_t retry_at_ms; /* FINISHED: when the next attempt starts; 0: this was the last one */
     bool is_catchup;     /* started late by the missed-run policy */
@@ -127,12 +128,14 @@ struct link_report {
 /* Consecutive due times of an autonomous job that ended alike. Its ACK is {job, number}. */
 struct link_range {
     struct id job;
-    uint32_t number; /* chosen by the agent */
+    uint32_t number; /* chosen by the agent; a new one for each message */
     int64_t first_ms, last_ms;
     uint64_t count;   /* at least 1 */
     uint32_t outcome; /* enum run_status: one that has ended, also for skipped and missed due times */
     uint32_t reason;  /* enum reason */
-    bool has_more;    /* as in link_report */
+    bool has_more;    /* as in link_report, like the next two */
+    int64_t after_ms;
+    uint32_t job_version;
 };
 
 /* The values are part of the encoding. */
@@ -154,6 +157,8 @@ struct link_copy {
     uint32_t stage;      /* enum link_copy_stage */
     int64_t last_due_ms; /* all due times up to this one are decided; final if DROPPED */
     bool has_results;    /* DROPPED: attempts of the job run, or results have no ACK yet */
+    bool is_adopted;
+    int64_t start_after_ms; /* since when the agent decides; after an adoption, the time of that */
     char name[JOB_NAME_TEXT_SIZE];
     char text[LINK_TEXT_SIZE];
 };
