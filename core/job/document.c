@@ -8,6 +8,7 @@
 #include "base/names.h"
 #include "base/scalar.h"
 #include "job/advice.h"
+#include "job/autonomous.h"
 #include "job/bounds.h"
 #include "job/command_text.h"
 #include "job/config_warnings.h"
@@ -151,6 +152,7 @@ static void read_when(struct parsing *p)
     uint32_t before = p->fields.errors->count;
     schedule_fields_read(&p->fields, p->defaults->config->scheduler.timezone, &from);
     from.start_ms = peek_start(p);
+    from.options.allows_reboot = field_get(&p->fields, "autonomous") != NULL; /* autonomous_read checks its value */
     p->schedule = schedule_fields_compile(&p->fields, &from, p->defaults, !is_schedule_unchanged(p, &from));
     if (p->schedule != NULL)
         schedule_warn(p->schedule, &from, &p->job->warnings);
@@ -589,6 +591,7 @@ static void parse(struct parsing *p)
         read_placement(p);
     hosts_read_rollout(&p->fields, p->job, &p->out);
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
+    autonomous_read(&p->fields, p->stored, p->schedule, p->job, &p->out);
     json_object_end(&p->out);
     if (p->fields.errors->count == 0)
         rules_check_slots(&p->fields, p->stored, p->defaults, p->schedule, &p->job->spec);

@@ -44,7 +44,7 @@ const struct job_field job_fields[] = {
      FLAG("schedule", "EXPR", "\"0 9 * * 1-5\", \"@every 5m\", \"@daily\", ...; repeatable"),
      .flag.is_repeatable = true,
      .help = "When the job runs: a cron expression, `@daily`, `@every 5m`, `@at TIME`, `R/START/PERIOD` or "
-             "`@manually`. A list has at most 16. A job with `depends_on` or `ping.every` needs none."},
+             "`@manually`; for an autonomous job also `@reboot`. A list has at most 16. A job with `depends_on` or `ping.every` needs none."},
     {.name = "timezone", OWN("time zone"), .standard = "scheduler.timezone",
      FLAG("timezone", "ZONE", "such as Europe/Berlin (default: scheduler.timezone of the server)"),
      .help = "Time zone of the schedule, such as `Europe/Berlin`."},
@@ -111,6 +111,12 @@ const struct job_field job_fields[] = {
              "[hosts](hosts.md#placement) instead."},
     {.name = "rollout", OWN("map"), .level = 3,
      .help = "How a run [proceeds over its hosts](hosts.md#rollout)."},
+    {.name = "autonomous", OWN("true or false"), .level = 3, .standard = "false",
+     FLAG("autonomous", NULL, "the host's agent runs the schedule, also without the cluster"),
+     .help = "`true`: the agent of each host [runs the schedule](autonomous.md), also without the cluster."},
+    {.name = "cron_entry", OWN("text"), .level = 3,
+     .help = "Of an adopted job: the id of its line in the inventory. `chronosctl cron adopt` sets it, and no edit "
+             "changes it."},
 
     {.name = "start_at", TIME, .level = 2, AT(rules.start_ms),
      FLAG("start-at", "TIME", "first time at which the schedule can run the job, such as \"monday 06:00\""),
@@ -243,6 +249,10 @@ const struct job_field job_fields[] = {
     {.name = "join", ANSWER,
      .help = "For a [join](dependencies.md#after-several-jobs): the parents that have ended, and those that "
              "it waits for."},
+    {.name = "copies", ANSWER,
+     .help = "For an autonomous job: how many hosts have a copy, by stage, and how many lag. Not in lists."},
+    {.name = "handover", ANSWER,
+     .help = "While the job waits for hosts to give up their copies: which hosts these are. Not in lists."},
     {.name = "warnings", ANSWER, .is_transient = true,
      .help = "After a change: settings of the job that are allowed, but often a mistake."},
 };

@@ -24,7 +24,7 @@ enum job_value {
 
 struct job_flag {
     const char *name;  /* without "--"; NULL: the field has no flag, or chronosctl defines it */
-    const char *value; /* "DURATION" */
+    const char *value; /* "DURATION"; NULL: a switch */
     const char *help;
     char letter;
     bool is_repeatable; /* implied for JOB_VALUE_NAMES */

@@ -49,7 +49,8 @@ static bool is_given(const cJSON *patch, const char *key)
 /* A job has either an executor or `ping`, and the newer one wins. */
 static void drop_other_kind(const struct plugin_registry *registry, cJSON *base, const cJSON *patch)
 {
-    static const char *const of_executors[] = {"executor", "config", "placement", "rollout", "locks", "retry_policy"};
+    static const char *const of_executors[] = {"executor",   "config", "placement",   "rollout",
+                                               "autonomous", "locks",  "retry_policy"};
     const cJSON *member;
     bool names_executor = is_given(patch, "executor");
     if (is_given(patch, "ping"))
@@ -69,6 +70,7 @@ static void drop_host_fields(cJSON *base, const cJSON *patch)
         (cJSON_IsObject(placement) && !cJSON_IsNull(cJSON_GetObjectItemCaseSensitive(placement, "hosts"))))
         return;
     cJSON_DeleteItemFromObjectCaseSensitive(base, "rollout");
+    cJSON_DeleteItemFromObjectCaseSensitive(base, "autonomous");
     cJSON_DeleteItemFromObjectCaseSensitive(cJSON_GetObjectItemCaseSensitive(base, "placement"), "for");
 }
 

@@ -285,6 +285,6 @@ void rules_warn_unused(const struct schedule *schedule, struct job_document *job
                   {"/exclude", is_alone && rules->exclude.size > 0},
                   {"/only", is_alone && rules->only.size > 0}};
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
-        if (fields[i].is_unused && schedule_is_manual(schedule))
+        if (fields[i].is_unused && schedule_is_manual(schedule) && !schedule_has_reboot(schedule))
             job_warnings_add(&job->warnings, fields[i].pointer, "has no effect, because the job has no schedule");
 }

@@ -147,8 +147,11 @@ struct schedule *job_document_schedule(const cJSON *object, const struct job_def
     uint32_t before = errors->count;
     fields_check_known(&fields, schedule_keys, nothing);
     schedule_fields_read(&fields, defaults->config->scheduler.timezone, &from);
+    from.options.allows_reboot = defaults->feature_level >= 3;
     struct schedule *schedule = schedule_fields_compile(&fields, &from, defaults, true);
     if (errors->count == before) {
+        if (schedule_has_reboot(schedule))
+            job_warnings_add(warnings, "", "only an autonomous job can have @reboot");
         schedule_warn(schedule, &from, warnings);
         return schedule;
     }

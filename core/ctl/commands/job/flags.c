@@ -244,6 +244,8 @@ enum status job_flags_document(const struct arguments *arguments, bool had_hosts
         status = job_flags_placement(arguments, had_hosts, job, err);
     if (status == STATUS_OK)
         status = put_enabled(arguments, job, err);
+    if (status == STATUS_OK && arguments_has(arguments, "autonomous"))
+        status = put(job, "autonomous", cJSON_CreateBool(arguments_switch(arguments, "autonomous", true)), err);
     if (status == STATUS_OK)
         *ret = job;
     else
