@@ -1,0 +1,97 @@
+/* The crontab lines that this host has taken over from cron, one for each job (docs/reference/adoption.md).
+ *
+ * A line changes hands by one rename of its file, between seconds 10 and 45 of a minute. The file `adoptions` of the
+ * data directory has the intent and its time before that; after a crash, the crontab decides. All functions block, and
+ * need the lock of the data directory. Times are those of the wall clock. */
+#ifndef CHRONOS_AGENT_CRON_ADOPTIONS_H
+#define CHRONOS_AGENT_CRON_ADOPTIONS_H
+
+#include "agent/identity.h"
+#include "agent/settings.h"
+#include "base/clock.h"
+#include "execute/assignment.h"
+
+enum { ADOPTION_TEXT_SIZE = 256 };
+
+/* The values are stored. */
+enum adoption_stage {
+    ADOPTION_NONE,
+    ADOPTION_PENDING,    /* cron still runs the line */
+    ADOPTION_ACTIVE,     /* the agent runs the due times after `since_ms` */
+    ADOPTION_STOOD_DOWN, /* the line came back or is gone; ACTIVE again if the comment returns */
+    ADOPTION_FAILED,     /* the line stays with cron */
+    ADOPTION_RELEASING,  /* as ACTIVE, until the line is restored; a text says why that has failed so far */
+    ADOPTION_RELEASED,   /* the agent starts nothing more */
+};
+
+struct adoption_state {
+    enum adoption_stage stage;
+    int64_t since_ms;              /* of the handover from cron; 0: there was none */
+    char text[ADOPTION_TEXT_SIZE]; /* why; "": nothing to say */
+};
+
+/* All is borrowed until adoptions_close. Settings and identity may change meanwhile. */
+struct adoptions_config {
+    const char *data_dir;
+    const char *root; /* of the machine's files; "": the real one */
+    const struct settings *settings;
+    const struct identity *identity;
+    const struct clock *clock;
+};
+
+struct adoptions;
+
+/* Completes or takes back what a crash has cut. A damaged file counts as empty: order the adoptions again. */
+must_use enum status adoptions_open(const struct adoptions_config *config, struct adoptions **ret, struct error *err);
+void adoptions_close(struct adoptions *adoptions); /* accepts NULL */
+
+/* Call it in each turn of the loop, after the runs that are due have started. Returns when to call it again. */
+int64_t adoptions_work(struct adoptions *adoptions);
+/* Grows with each change of a state. */
+uint64_t adoptions_changes(const struct adoptions *adoptions);
+struct adoption_state adoptions_look(const struct adoptions *adoptions, const struct id *job);
+
+/* As the cluster sends it; untrusted. */
+struct adoption_order {
+    struct id job;
+    struct bytes entry, digest; /* the id of the entry, and the digest of its file at the preview */
+    const char *path;
+};
+/* Call it when the cluster orders an adoption, and for each stored copy of an adopted job whose stage is NONE. No
+ * effect while ACTIVE; RELEASING becomes ACTIVE; otherwise the stage is PENDING or FAILED. A line that has the job's
+ * marker is taken over as it is. TOO_MANY, NO_MEMORY: the stage stays NONE. */
+must_use enum status adoptions_order(struct adoptions *adoptions, const struct adoption_order *order,
+                                     struct error *err);
+/* Leads to RELEASED, at once if no line has to be restored; NONE stays. Keep the copy running until then. */
+void adoptions_release(struct adoptions *adoptions, const struct id *job, bool restores_line);
+/* Releases all jobs. With `takes_strays`, also restores marked lines of jobs that this agent does not know. */
+void adoptions_release_all(struct adoptions *adoptions, bool takes_strays);
+/* The number of lines that wait for their release. *ret_text: why one has failed so far, or ""; borrowed. */
+uint32_t adoptions_releasing(const struct adoptions *adoptions, const char **ret_text);
+/* When the copy is erased. The stage becomes NONE; a release that is under way continues. */
+void adoptions_forget(struct adoptions *adoptions, const struct id *job);
+
+/* Whether the agent may start the job now: reads the crontab, and may change the stage. Call it for each due time
+ * after `since_ms`. CONFLICT, with the reason: skip that due time. */
+must_use enum status adoptions_check(struct adoptions *adoptions, const struct id *job, struct error *err);
+
+/* Starting an attempt of any job, also an assigned one:
+ *
+ *     struct adopted_start start;
+ *     if (adoptions_prepare(adoptions, assignment, &start, err) == STATUS_OK) {
+ *         host.acts_as_cron = start.is_adopted;
+ *         status = supervisor_start(slot, &host, &start.assignment, ...);
+ *         adopted_start_deinit(&start);
+ *     }
+ *
+ * For an adopted job it checks as adoptions_check does, and fills in ${cron:...} from the crontab, as secrets. */
+struct adopted_start {
+    bool is_adopted;
+    struct run_assignment assignment;
+    struct buffer config, variables;
+};
+must_use enum status adoptions_prepare(struct adoptions *adoptions, const struct run_assignment *assignment,
+                                       struct adopted_start *ret, struct error *err);
+void adopted_start_deinit(struct adopted_start *start); /* wipes the secrets */
+
+#endif
