@@ -33,6 +33,7 @@ parameters:
     session: text - id of a session
     host: text - name of a host
     host_token: text - name of a host token
+    entry: text - id of an entry, or its beginning
     key: text - the secret part of a job's ping_url
     result: text - start, fail, log or an exit code
   query:
@@ -568,6 +569,50 @@ routes:
     summary: Stop waiting for a lost host
     "200": Execution
     refuses: 409
+  # --- cron ---
+  GET /api/v1/cron/entries:
+    id: listCronEntries
+    summary: What cron and systemd schedule on the hosts, by kind and command; equal entries are one
+    takes: limit cursor
+    query:
+      host: text - names or patterns, with commas
+      user: text
+      kind: crontab|timer|anacron|script
+      search: text - part of the command
+      adoptable: boolean - on some host
+    "200": CronEntryPage
+  GET /api/v1/cron/entries/{entry}:
+    id: getCronEntry
+    summary: Read an entry, with all its hosts
+    "200": CronEntry
+    refuses: 409
+  GET /api/v1/cron/notes:
+    id: listCronNotes
+    summary: What the inventory lacks, by host
+    takes: limit cursor
+    query:
+      host: text - names or patterns, with commas
+    "200": CronNotePage
+  GET /api/v1/cron/jobs:
+    id: listCronJobs
+    summary: The adopted jobs, with their hosts
+    query:
+      host: text - names or patterns, with commas
+    "200": CronJobs
+  POST /api/v1/cron/adopt:
+    id: adoptCron
+    summary: Turn crontab lines into autonomous jobs; the hosts follow within a minute
+    takes: dry_run
+    body: Adoption
+    "200": AdoptionPlan - as it was before the request
+    refuses: 404 409
+  POST /api/v1/cron/release:
+    id: releaseCron
+    summary: Give adopted jobs back to cron
+    takes: dry_run
+    body: Release
+    "200": CronJobs - as they were before the request
+    refuses: 404 409
 
   # --- calendars, locks, pauses, notifiers ---
   GET /api/v1/calendars:
@@ -1265,6 +1310,69 @@ types:
   HostTokenPage:
     host_tokens: list of HostToken
     next_cursor: text or null
+  CronHosts:
+    status: adoptable|blocked|adopting|adopted|releasing|failed|stood_down - adopt takes the first and the last two
+    reason: text or null - a word, such as timer, package or host_away
+    detail: text or null
+    remedy: text or null
+    path: text or null - this and the line are those of the first host
+    line: integer
+    count: integer
+    hosts: list of text - at most 32 in pages
+  CronJob:
+    id: JobId or null - null until it is created
+    name: text
+    deleted?: boolean - the release deletes it
+    groups?: list of CronHosts
+  CronTwin:
+    from: text - id of a similar entry that more hosts have
+    hosts: integer
+    in: list of schedule|user|command|environment|timezone|cron
+  CronEntry:
+    id: text
+    kind: crontab|timer|anacron|script
+    cron: debian|cronie or null
+    schedule: text - as written
+    timezone: text
+    next: list of time
+    user: text
+    command: text - with masks for secrets
+    input: text
+    env: map of text
+    job: CronJob or null
+    differs?: CronTwin - only in pages
+    count: integer - of hosts
+    groups: list of CronHosts
+  CronEntryPage:
+    entries: list of CronEntry
+    total: integer
+    next_cursor: text or null
+  CronNote:
+    host: text
+    kind: text - such as unreadable, huge, link or no_inventory
+    path: text or null
+    line: integer
+    detail: text
+  CronNotePage:
+    notes: list of CronNote
+    next_cursor: text or null
+  Adoption:
+    entries?: list of text - ids, or their beginnings
+    all?: boolean - in place of entries
+    hosts?: list of text - names or patterns; default all
+    user?: text
+    search?: text
+    digest?: text - of the dry run; required without dry_run
+  AdoptionPlan:
+    entries: list of CronEntry
+    more: boolean - further entries need another request
+    digest: text
+  Release:
+    jobs?: list of text - ids or names
+    all?: boolean - in place of jobs
+    hosts?: list of text - names or patterns; default all
+  CronJobs:
+    jobs: list of CronJob
   RevokedHostToken:
     removed_hosts: integer
     hosts: integer - that stay
@@ -1791,6 +1899,9 @@ examples:
   NewHostToken: {name: web, names: "web-*", tags: {role: web}, uses: 50}
   host: web-1
   host_token: web
+  entry: 3f09c2a1
+  Adoption: {all: true}
+  Release: {all: true}
   Replay: {force: true}
   NewBackfill: {from: "2026-12-01T00:00:00Z", to: "2026-12-02T00:00:00Z"}
   NewCalendar: {timezone: Europe/Berlin, days: ["12-25", "12-26"]}
