@@ -154,6 +154,14 @@ static enum status read_allow_adopt(const struct tree *value, struct settings *s
     return read_switch(value, &settings->allows_adopt, err);
 }
 
+static enum status read_cron_root(const struct tree *value, struct settings *settings, struct error *err)
+{
+    if (text_of(value)[0] != '/' || strlen(value->text) >= sizeof settings->cron_root)
+        return error_set(err, STATUS_INVALID, "use an absolute path of at most %d bytes", CRON_ROOT_SIZE - 1);
+    TEXT_COPY(settings->cron_root, strcmp(value->text, "/") == 0 ? "" : value->text);
+    return STATUS_OK;
+}
+
 static enum status read_options(const struct tree *value, struct settings *settings, struct error *err)
 {
     return executor_options_read(value, settings->options, err);
@@ -173,6 +181,7 @@ static const struct key {
     {"max_runs", read_max_runs},   {"log_level", read_log_level},
     {"options", read_options},     {"plugins", read_plugins},
     {"inventory", read_inventory}, {"allow_adopt", read_allow_adopt},
+    {"cron_root", read_cron_root},
 };
 
 static enum status read_member(const struct tree *member, struct settings *settings, struct error *err)
@@ -189,7 +198,7 @@ static enum status read_member(const struct tree *member, struct settings *setti
         return error_set(err, STATUS_INVALID, "unknown key; did you mean \"%s\"?", near);
     return error_set(err, STATUS_INVALID,
                      "unknown key; use users, executors, options, plugins, proxy, no_proxy, max_runs, "
-                     "inventory, allow_adopt or log_level");
+                     "inventory, allow_adopt, cron_root or log_level");
 }
 
 struct reading {

@@ -9,6 +9,7 @@
 enum {
     ALLOWED_MAX = 32, /* users, and executors */
     ALLOWED_NAME_SIZE = 65,
+    CRON_ROOT_SIZE = 512,
     SETTINGS_SIZE_MAX = 64 << 10,
     AGENT_RUNS_DEFAULT = 256,
     AGENT_RUNS_MAX = 512,
@@ -27,6 +28,7 @@ struct settings {
     struct allowed users, executors;
     char proxy[PROXY_URL_SIZE], no_proxy[PROXY_URL_SIZE];                  /* "": as the environment says */
     char options[EXECUTOR_SETTINGS_SIZE], plugins[EXECUTOR_SETTINGS_SIZE]; /* JSON objects */
+    char cron_root[CRON_ROOT_SIZE];                                        /* "": this machine's own files */
     uint32_t max_runs;
     enum log_level log_level;
     bool has_inventory; /* `inventory` */
