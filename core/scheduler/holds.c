@@ -34,6 +34,11 @@ static void find_hold(struct scheduler *s, struct job *job, bool is_held, char w
         (void)snprintf(why, ERROR_TEXT_SIZE, "%s", scheduler_job_held(s, job->serial));
         return;
     }
+    if (job->awaits_handover) {
+        (void)snprintf(why, ERROR_TEXT_SIZE,
+                       "handover: the hosts that had the job have not confirmed their last due time");
+        return;
+    }
     if (rules != NULL && rules->ping_grace_ms > 0)
         return; /* it runs elsewhere */
     if (rules != NULL && rules->variables.size > 0 && s->config.lacks_key != NULL &&

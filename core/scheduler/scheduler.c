@@ -35,7 +35,8 @@ void scheduler_dequeue_job(struct scheduler *s, struct job *job)
 
 void scheduler_queue_job(struct scheduler *s, struct job *job)
 {
-    bool may_decide = job->enabled && !job->deleted && job->schedule != NULL && !job->in_flight;
+    bool may_decide =
+        job->enabled && !job->deleted && job->schedule != NULL && !job->in_flight && !job->awaits_handover;
     int64_t due_ms = job->next_ms != INT64_MAX || !may_decide || !job_has_ended(job) ? job->next_ms : job->mark_ms;
     if (due_ms != job->due.key)
         leave_slot(s, job);
@@ -134,7 +135,11 @@ static void compile(struct scheduler *s, struct job *job, const struct job_spec 
 
 static void set_mark(struct scheduler *s, struct job *job, const struct job_marks *marks)
 {
+    const bool awaits_handover = (marks->flags & MARKS_AWAITS_HANDOVER) != 0;
     bool moved = job->mark_ms != marks->mark_ms;
+    if (job->awaits_handover && !awaits_handover)
+        watched_changed(s, watched_find(s, job->serial));
+    job->awaits_handover = awaits_handover;
     if (s->leading && marks->mark_ms < job->mark_ms)
         must_be(pass_note(s, job));
     job->mark_ms = marks->mark_ms;
@@ -773,7 +778,7 @@ enum status scheduler_due(struct scheduler *s, uint64_t serial, int64_t now_ms, 
     if (job->in_flight || s->walk.job == job)
         return STATUS_BUSY;
     *ret = false;
-    if (!job->enabled || job->schedule == NULL || job->next_ms > now_ms)
+    if (!job->enabled || job->schedule == NULL || job->awaits_handover || job->next_ms > now_ms)
         return STATUS_OK;
     return slots_due_now(s, job, now_ms, ret_decision, ret);
 }

@@ -110,6 +110,7 @@ struct job {
     bool disabled_itself : 1;  /* MARKS_DISABLED_ITSELF */
     bool has_passed : 1;       /* scheduler.passes has its old mark */
     bool start_is_awaited : 1; /* runs of it in scheduler.retries wait until a node has started another one */
+    bool awaits_handover : 1;  /* MARKS_AWAITS_HANDOVER */
     bool fails_with_node : 1;  /* on_node_loss: fail */
 };
 static_assert(sizeof(struct job) <= 112, "with 1,000,000 jobs, memory matters");

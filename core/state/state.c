@@ -413,6 +413,7 @@ static enum status new_state(struct store *store, bool may_found, struct state *
     buffer_init(&state->open_row, ROW_BYTES_MAX);
     buffer_init(&state->host_row, ROW_BYTES_MAX);
     buffer_init(&state->plan_row, ROW_BYTES_MAX);
+    buffer_init(&state->copied_row, ROW_BYTES_MAX);
     enum status status = open_state(state, may_found, err);
     if (status) {
         state_free(state);
@@ -448,6 +449,7 @@ void state_free(struct state *state)
     buffer_deinit(&state->open_row);
     buffer_deinit(&state->host_row);
     buffer_deinit(&state->plan_row);
+    buffer_deinit(&state->copied_row);
     free(state->open_runs);
     free(state);
 }

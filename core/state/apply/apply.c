@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "state/apply/apply_internal.h"
+#include "state/apply/copies/copies.h"
 #include "state/level.h"
 
 enum status apply_malformed(struct apply *a)
@@ -116,12 +117,17 @@ static enum status dispatch(struct apply *a, enum command_type type)
     case COMMAND_ROLLOUT_CONTROL:
         return apply_rollout_control(a);
     case COMMAND_COPY_ADOPT:
+        return apply_copy_adopt(a);
     case COMMAND_COPY_DROP:
+        return apply_copy_drop(a);
     case COMMAND_COPY_CONFIRM:
+        return apply_copy_confirm(a);
     case COMMAND_COPY_FETCH:
+        return apply_copy_fetch(a);
     case COMMAND_COPY_DOCUMENT:
+        return apply_copy_document(a);
     case COMMAND_HANDOVER:
-        break;
+        return apply_handover(a);
 
     case COMMAND_DUE_REPORT:
         break;

@@ -7,7 +7,8 @@
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
 {
     return decision->serial == spec->serial && decision->job_version == spec->version && spec->enabled &&
-           decision->from_mark_ms == marks->mark_ms && decision->to_mark_ms >= decision->from_mark_ms;
+           (marks->flags & MARKS_AWAITS_HANDOVER) == 0 && decision->from_mark_ms == marks->mark_ms &&
+           decision->to_mark_ms >= decision->from_mark_ms;
 }
 
 /* The slots of a decision, while they get their runs. */

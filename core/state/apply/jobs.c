@@ -2,6 +2,7 @@
  * decides the due times of the old version (`due`), so that an edit loses none. */
 #include <string.h>
 
+#include "state/apply/copies/copies.h"
 #include "state/apply/rounds/rounds_internal.h"
 #include "state/rows/members.h"
 #include "state/rows/recall.h"
@@ -259,7 +260,9 @@ static enum status judge_names(struct apply *a, const struct job_put *put, const
         status = is_ping_key_taken(a, before, &put->spec, &is_taken);
     if (is_taken)
         possible = STATUS_CONFLICT;
-    return status || !possible ? status : apply_refuse(a, possible);
+    if (status)
+        return status;
+    return possible ? apply_refuse(a, possible) : copies_judge_edit(a, before, &put->spec);
 }
 
 static void follow_tags(const struct apply *a, const struct job_put *put, struct job_marks *marks)
@@ -292,7 +295,9 @@ static enum status put_new_job(struct apply *a, struct job_put *put)
     sign_row(a, &row);
     follow_tags(a, put, &marks);
     enum status status = settle_edit(a, NULL, &put->spec, &marks);
-    if (a->is_tagged && (marks.flags & MARKS_HAS_MORE) == 0) {
+    if (!status)
+        status = copies_follow_edit(a, NULL, &put->spec, &marks, false);
+    if (a->is_tagged && (marks.flags & (MARKS_HAS_MORE | MARKS_HAS_COPIES)) == 0) {
         a->result->plain_serial = row.serial;
         a->result->created_ms = row.created_ms;
     }
@@ -422,6 +427,8 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     if (!status)
         status = settle_new_version(a, job, &put->spec);
     if (!status)
+        status = copies_follow_edit(a, &job->spec, &put->spec, &job->marks, resets_mark);
+    if (!status)
         status = store_new_version(a, job, &put->spec, &row);
     if (!status)
         status = settle_counts(a, &job->spec, &put->spec);
@@ -541,7 +548,19 @@ static enum status remove_job(struct apply *a, struct job *job)
     if (status)
         return status;
     a->state->work.jobs_count--;
-    return STATUS_OK;
+    return copies_follow_delete(a, &job->spec,
+                                a->own.values[COMMAND_FIELD_KEEPS_LINES - COMMAND_FIELD_OWN].data != NULL);
+}
+
+enum status delete_released_job(struct apply *a, const struct id *id)
+{
+    struct job job;
+    enum status status = load_job(a, id, &job);
+    if (status || (job.marks.flags & MARKS_HAS_DEPENDENTS) != 0)
+        return status;
+    job.marks.deleted = true;
+    status = end_open_runs(a, &job, false);
+    return status ? status : remove_job(a, &job);
 }
 
 enum status apply_job_delete(struct apply *a)
@@ -597,13 +616,15 @@ static enum status switch_job(struct apply *a, const struct job_enable *command,
         if (!status)
             status = settle_strikes(a, job, &spec);
     }
+    if (!status && command->enabled)
+        reset_mark(a, &job->marks, &spec, command->mark_ms);
+    if (!status)
+        status = copies_follow_edit(a, &spec, &spec, &job->marks, command->enabled);
     if (!status)
         /* Read last: the document is borrowed until put_job_row has copied it. */
         status = get_job_row(a, &command->id, &row);
     if (status)
         return status;
-    if (command->enabled)
-        reset_mark(a, &job->marks, &spec, command->mark_ms);
     spec.enabled = row.enabled = command->enabled;
     if (spec.rules.ping_every_ms > 0 && spec.enabled)
         begin_period(a, &spec, &job->marks);

@@ -216,7 +216,7 @@ bool copy_confirmation_is_news(const struct copy_row *copy, const struct copy_co
     if (copy == NULL || !copy_is_live(copy))
         return !is_gone;
     if (is_gone) /* it cannot have lost what it never had */
-        return copy->stage == COPY_DROPPING || copy->held.version != 0 || item->last_due_ms != 0 ||
+        return copy->stage == COPY_DROPPING || copy->held.version != 0 || item->last_due_ms > copy->start_after_ms ||
                copy->stage == COPY_UNKNOWN;
     const bool is_other = memcmp(&copy->held, &item->held, sizeof copy->held) != 0;
     if (copy->stage == COPY_UNKNOWN || copy->stage == COPY_NEWER || copy->stage == COPY_DROPPING)

@@ -44,9 +44,9 @@ static const struct member_field job_fields[] = {
     INT(25, job_copies, reset_ms),
     INT(26, job_copies, last_due_ms),
     INT(27, job_copies, dropped_epoch),
-    INT(28, job_copies, dropped_ms),
+
     INT(29, job_copies, keeps_line),
-    INT(30, job_copies, forced_epoch),
+    INT(30, job_copies, is_forcing),
     INT(31, job_copies, is_released),
 };
 static const struct member_field census_fields[] = {
@@ -54,6 +54,7 @@ static const struct member_field census_fields[] = {
     INT(20, copy_census, handovers),
     INT(21, copy_census, tombstones),
     INT(22, copy_census, newest_tombstone),
+    INT(23, copy_census, epoch),
 };
 static const struct member_field document_fields[] = {
     INT(1, copy_document, anchor_ms),

@@ -80,14 +80,14 @@ struct job_copies {
     int64_t serial;      /* of the job; 0: it is deleted or unknown */
     int64_t handover_ms; /* since when the new decider waits for old copies; 0: it does not */
     /* For apply: */
-    int64_t live, awaited;          /* copy_is_live; those of them that a handover waits for */
-    int64_t start_after_ms;         /* of a new copy: the cluster may have assigned due times up to it */
-    int64_t reset_ms;               /* the schedule has changed or the job was enabled: earlier times are not due */
-    int64_t last_due_ms;            /* the newest of the dropped copies */
-    int64_t dropped_epoch;          /* copies with an earlier epoch are to be dropped: the job is deleted or released */
-    int64_t dropped_ms, keeps_line; /* when, and how */
-    int64_t forced_epoch;           /* likewise: nobody waits for them */
-    int64_t is_released;            /* 1: the job is deleted with its last copy */
+    int64_t live, awaited;  /* copy_is_live; those of them that a handover waits for */
+    int64_t start_after_ms; /* of a new copy: the cluster may have assigned due times up to it */
+    int64_t reset_ms;       /* the schedule has changed or the job was enabled: earlier times are not due */
+    int64_t last_due_ms;    /* the newest of the dropped copies */
+    int64_t dropped_epoch;  /* copies with an earlier epoch are to be dropped: the job is deleted or released */
+    int64_t keeps_line;     /* how */
+    int64_t is_forcing;     /* 1: the present walk sets is_forced */
+    int64_t is_released;    /* 1: the job is deleted with its last copy */
 };
 void job_copies_encode(const struct job_copies *row, struct buffer *out);
 must_use enum status job_copies_decode(struct bytes row, struct job_copies *ret, struct error *err);
@@ -97,6 +97,7 @@ struct copy_census {
     int64_t counts[COPY_STAGE_COUNT];
     int64_t handovers;
     int64_t tombstones, newest_tombstone;
+    int64_t epoch; /* the newest */
 };
 void copy_census_encode(const struct copy_census *census, struct buffer *out);
 must_use enum status copy_census_decode(struct bytes row, struct copy_census *ret, struct error *err);

@@ -23,4 +23,26 @@ static inline bool job_shares_run_ids(const struct job_spec *spec, const struct 
     return spec->rules.hosts.size > 0 && (marks->flags & MARKS_HAS_COPIES) != 0;
 }
 
+/* Refuses a JOB_PUT that breaks the rules or limits of autonomous jobs. `before` NULL: a new job. */
+must_use enum status copies_judge_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after);
+/* Before the rows of the new version are written. Changes the anchor of `after` and `marks`; the caller saves them. */
+must_use enum status copies_follow_edit(struct apply *a, const struct job_spec *before, struct job_spec *after,
+                                        struct job_marks *marks, bool resets_mark);
+must_use enum status copies_follow_delete(struct apply *a, const struct job_spec *spec,
+                                          bool keeps_lines); /* after it */
+/* As write_host. */
+must_use enum status copies_follow_host(struct apply *a, const struct host_row *before, const struct host_row *after);
+/* A part of the step of the census. It loads hosts, and may delete a job with its runs. */
+must_use enum status copies_step(struct apply *a, int64_t budget);
+
+must_use enum status apply_copy_adopt(struct apply *a);
+must_use enum status apply_copy_drop(struct apply *a);
+must_use enum status apply_copy_confirm(struct apply *a);
+must_use enum status apply_copy_fetch(struct apply *a);
+must_use enum status apply_copy_document(struct apply *a);
+must_use enum status apply_handover(struct apply *a);
+
+/* jobs.c: as JOB_DELETE. A job on which others depend stays. */
+must_use enum status delete_released_job(struct apply *a, const struct id *id);
+
 #endif

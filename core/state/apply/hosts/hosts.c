@@ -2,6 +2,7 @@
 #include "state/apply/hosts/hosts_internal.h"
 
 #include "base/json.h"
+#include "state/apply/copies/copies.h"
 
 enum status load_host(struct apply *a, uint32_t serial, struct host_row *ret)
 {
@@ -80,6 +81,8 @@ enum status write_host(struct apply *a, const struct host_row *before, const str
     status = after != NULL ? put_new_row(a, STATE_HOSTS, host_key(serial)) : drop_row(a, STATE_HOSTS, host_key(serial));
     if (!status)
         status = recount(a, before, after);
+    if (!status)
+        status = copies_follow_host(a, before, after);
     return status ? status : ask_for_visit(a, serial, 0);
 }
 

@@ -1,4 +1,5 @@
 /* HOST_STEP and ROLLOUT_CONTROL. */
+#include "state/apply/copies/copies.h"
 #include "state/apply/hosts/hosts_internal.h"
 
 /* --- a rollout --- */
@@ -155,6 +156,8 @@ enum status apply_host_step(struct apply *a)
         status = is_census ? survey_hosts(a) : step_rollout(a, &step, budget);
         if (!status && is_census)
             status = visit_hosts(a, budget);
+        if (!status && is_census)
+            status = copies_step(a, budget);
     }
     return status || reader_done(&a->body) ? status : apply_malformed(a);
 }
