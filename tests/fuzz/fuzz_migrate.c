@@ -1,9 +1,10 @@
-/* Crontabs, manifests and jobs of dkron from any source: nothing crashes, and the resulting file can be read. The first
+/* Crontabs, timers, manifests and jobs of dkron from any source: nothing crashes, and the resulting file can be read. The first
  * byte selects the reader. */
 #include "base/error.h"
 #include "check.h"
 #include "ctl/manifest/manifest.h"
 #include "ctl/migrate/migrate.h"
+#include "ctl/migrate/systemd.h"
 
 static void check_file(struct migration *migration)
 {
@@ -31,6 +32,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     CHECK(migration_init(&migration, "file", &err) == STATUS_OK);
     if ((data[0] & 0x80) != 0)
         migrate_dkron(&migration, &text, "UTC");
+    else if (data[0] == '#' && text.text.size > 0)
+        migrate_systemd_text(&migration, text.text.data, &(struct systemd_options){.timezone = "UTC", .user = "root"});
     else if ((data[0] & 1) != 0)
         migrate_kubernetes(&migration, &text, "UTC");
     else

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/limits.h"
 #include "base/zoneinfo.h"
 #include "ctl/manifest/json.h"
@@ -304,13 +305,33 @@ static bool is_member(const cJSON *job, const char *member, const char *value)
 
 enum status migration_schedule(struct migration *migration, const cJSON *job, struct schedule **ret, struct error *err)
 {
-    const char *text = member_string(job, "schedule"), *zone_name = member_string(job, "timezone");
+    const cJSON *list = cJSON_GetObjectItemCaseSensitive(job, "schedule"), *one;
+    const char *texts[JOB_SCHEDULES_MAX] = {cJSON_GetStringValue(list)}, *zone_name = member_string(job, "timezone");
+    size_t count = cJSON_IsArray(list) ? 0 : 1;
+    cJSON_ArrayForEach(one, list)
+        texts[count++] = one->valuestring;
     const struct zone *zone;
     struct schedule_options options = {
         .dst_gap = is_member(job, "dst_gap", "skip") ? DST_GAP_SKIP : DST_GAP_FIRE,
         .dst_overlap = is_member(job, "dst_overlap", "both") ? DST_OVERLAP_BOTH : DST_OVERLAP_FIRST,
-        .day_match = is_member(job, "day_match", "vixie") ? DAY_MATCH_VIXIE : DAY_MATCH_ANY,
+        .day_match = is_member(job, "day_match", "vixie") ? DAY_MATCH_VIXIE
+                     : is_member(job, "day_match", "all") ? DAY_MATCH_ALL
+                                                          : DAY_MATCH_ANY,
     };
     enum status status = zone_table_get(migration->zones, zone_name != NULL ? zone_name : "UTC", &zone, err);
-    return status != STATUS_OK ? status : schedule_parse(&text, 1, zone, options, 0, ret, err);
+    return status != STATUS_OK ? status : schedule_parse(texts, count, zone, options, 0, ret, err);
+}
+
+static int64_t time_of(const cJSON *job, const char *member, int64_t missing)
+{
+    const char *text = member_string(job, member);
+    struct error ignored;
+    int64_t ms;
+    return text != NULL && time_parse(text, strlen(text), &ms, &ignored) == STATUS_OK ? ms : missing;
+}
+
+bool migration_next_time(const struct schedule *schedule, const cJSON *job, int64_t *ms)
+{
+    const int64_t start_ms = time_of(job, "start_at", 0);
+    return schedule_next(schedule, *ms < start_ms ? start_ms - 1 : *ms, ms) && *ms < time_of(job, "end_at", INT64_MAX);
 }

@@ -101,6 +101,8 @@ void migration_comment(struct buffer *comments, const char *text, size_t size);
 /* Compiles the schedule of a job as a node would. */
 must_use enum status migration_schedule(struct migration *migration, const cJSON *job, struct schedule **ret,
                                         struct error *err);
+/* Moves *ms to the job's next due time, within its start_at and end_at. False: there is none. */
+bool migration_next_time(const struct schedule *schedule, const cJSON *job, int64_t *ms);
 bool migration_has_zone(struct migration *migration, const char *name);
 
 /* Writes the file. */
@@ -108,7 +110,8 @@ must_use enum status migration_append_yaml(const struct migration *migration, st
 /* Adds the next `count` times of each job, beside those of the old scheduler. */
 void migration_append_times(struct migration *migration, int64_t now_ms, int count, struct table *table);
 
-/* Prints remarks and warnings and, depending on the flags, the file or the table. Returns the exit code. */
+/* Prints remarks and warnings and, depending on the flags, the file or the table. Returns the exit code. `tool` heads
+ * the column of the old times; NULL: there is none. */
 int migration_finish(struct invocation *invocation, struct migration *migration, const char *tool);
 
 #endif

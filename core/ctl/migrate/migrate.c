@@ -1,4 +1,4 @@
-/* migrate crontab, migrate dkron, migrate kubernetes: convert the files of other schedulers to files of jobs, without a
+/* The commands `migrate`: they convert the files of other schedulers to files of jobs, without a
  * server. */
 #include <stdio.h>
 #include <string.h>
@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "ctl/commands/commands.h"
 #include "ctl/migrate/migrate.h"
+#include "ctl/migrate/systemd.h"
 #include "ctl/migrate/text.h"
 
 enum { ZONE_SIZE = 128 };
@@ -192,6 +193,89 @@ static int run_migrate_kubernetes(struct invocation *invocation)
     return migrate(invocation, convert_kubernetes);
 }
 
+struct timers_of_machine {
+    struct migration *migration;
+    const struct systemd_options *options;
+};
+
+static bool take_enabled(void *arg, const char *name)
+{
+    const struct timers_of_machine *timers = arg;
+    migrate_systemd_timer(timers->migration, name, timers->options);
+    return timers->migration->failed == STATUS_OK;
+}
+
+/* A name is a timer of this machine. A path is a file; only one in the system's folders gets their drop-ins. */
+static enum status take_timers(struct migration *migration, const char *operand, struct systemd_options options,
+                               struct error *err)
+{
+    char folder[FILE_PATH_SIZE], name[UNIT_NAME_SIZE];
+    struct migrate_text text = {.encoding = NULL};
+    const char *slash = strrchr(operand, '/'), *base = slash != NULL ? slash + 1 : operand;
+    const bool is_file = slash != NULL || access(operand, F_OK) == 0;
+    if (strcmp(operand, "-") == 0 || (is_file && strstr(base, ".timer") == NULL)) {
+        const enum status status = migrate_text_read(operand, &text, err);
+        options.root = NULL;
+        if (status == STATUS_OK)
+            migrate_systemd_text(migration, text.text.size > 0 ? text.text.data : "", &options);
+        migrate_text_deinit(&text);
+        return status;
+    }
+    (void)snprintf(folder, sizeof folder, "%.*s", slash != NULL ? (int)(slash - operand) : 1,
+                   slash != NULL ? operand : ".");
+    (void)snprintf(name, sizeof name, "%s%s", base, strstr(base, ".timer") == NULL ? ".timer" : "");
+    bool is_of_system = !is_file;
+    for (const char *const *place = unit_folders; *place != NULL; place++)
+        is_of_system |= strcmp(*place, folder) == 0;
+    options.folder = is_of_system ? NULL : folder;
+    options.root = is_of_system ? "" : NULL;
+    migrate_systemd_timer(migration, name, &options);
+    return STATUS_OK;
+}
+
+static int convert_systemd(struct invocation *invocation, struct migration *migration, cJSON *hosts)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const char *user = arguments_text(arguments, "user"), *host;
+    char zone[ZONE_SIZE];
+    struct error err;
+    const int code = check_flags(invocation, migration);
+    if (code != EXIT_CODE_OK)
+        return code;
+    for (size_t cursor = 0; (host = arguments_next(arguments, "hosts", &cursor)) != NULL;)
+        (void)cJSON_AddItemToArray(hosts, cJSON_CreateString(host));
+    const struct systemd_options options = {.root = "",
+                                            .timezone = crontab_zone(invocation, migration, zone),
+                                            .user = user != NULL ? user : "root",
+                                            .hosts = cJSON_GetArraySize(hosts) > 0 ? hosts : NULL};
+    enum status status = STATUS_OK;
+    if (arguments->operand_count == 0)
+        status = systemd_timer_names("", take_enabled, &(struct timers_of_machine){migration, &options}, &err);
+    for (size_t i = 0; i < arguments->operand_count && status == STATUS_OK; i++)
+        status = take_timers(migration, arguments->operands[i], options, &err);
+    if (status != STATUS_OK)
+        return complain_usage("%s", err.message);
+    if (options.hosts == NULL)
+        migration_note(migration, "the jobs run on any node, in its sandbox; --hosts NAME runs them on that machine");
+    migration->nothing = arguments->operand_count == 0
+                             ? "this machine has no enabled timer"
+                             : "there is no timer; give a file that ends in .timer, or what `systemctl cat` prints";
+    return migration_finish(invocation, migration, NULL);
+}
+
+static int run_migrate_systemd(struct invocation *invocation)
+{
+    struct migration migration;
+    struct error err;
+    cJSON *hosts = cJSON_CreateArray();
+    const int code = migration_init(&migration, "systemd", &err) == STATUS_OK
+                         ? convert_systemd(invocation, &migration, hosts)
+                         : complain_error(NULL, &err);
+    migration_deinit(&migration);
+    cJSON_Delete(hosts);
+    return code;
+}
+
 #define MIGRATE_TAG_FLAG                                                                                               \
     {                                                                                                                  \
         "tag", 0, FLAG_LIST, "KEY=VALUE", "give each job this tag; repeatable"                                         \
@@ -279,4 +363,32 @@ const struct command command_migrate_kubernetes = {
                "Examples:\n"
                "  kubectl get cronjobs -o yaml | chronosctl migrate kubernetes - > jobs.yaml\n"
                "  helm template . | chronosctl migrate kubernetes - --dry-run\n",
+};
+
+static const struct flag migrate_systemd_flags[] = {
+    {"hosts", 0, FLAG_LIST, "PATTERN", "make the jobs autonomous on these hosts; repeatable"},
+    {"user", 0, FLAG_TEXT, "NAME", "user of services that name none (default root)"},
+    {"timezone", 0, FLAG_TEXT, "ZONE", "time zone of the old machine (default: that of this machine)"},
+    MIGRATE_TAG_FLAG,
+    {"dry-run", 0, FLAG_SWITCH, NULL, "write no file; show each job's next due times"},
+    END_OF_FLAGS,
+};
+
+const struct command command_migrate_systemd = {
+    .group = "migrate",
+    .name = "systemd",
+    .operands = "[TIMER...]",
+    .operands_max = ARGUMENTS_MAX,
+    .flags = migrate_systemd_flags,
+    .run = run_migrate_systemd,
+    .is_local = true,
+    .summary = "Make a job file from systemd timers",
+    .details =
+        "TIMER is the name of a timer of this machine, a .timer file with its service beside it, or a file\n"
+        "with the output of `systemctl cat`. The default is all enabled timers of this machine. Standard error, and\n"
+        "comments in the file, name what differs. Disable the timers once the jobs exist, or both run.\n"
+        "\n"
+        "Examples:\n"
+        "  chronosctl migrate systemd backup.timer --hosts db-1 > jobs.yaml\n"
+        "  ssh db-1 systemctl cat backup.timer backup.service | chronosctl migrate systemd - --dry-run\n",
 };

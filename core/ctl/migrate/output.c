@@ -9,7 +9,12 @@
 #include "ctl/migrate/jobs.h"
 #include "ctl/terminal/show.h"
 
-enum { TIMES_SHOWN = 3, NAMES_SHOWN = 20, LOCAL_MINUTE_SIZE = 16 /* size of a time such as 2027-01-01T09:00 */ };
+enum {
+    COLUMNS_COMPARED = 6,
+    TIMES_SHOWN = 3,
+    NAMES_SHOWN = 20,
+    LOCAL_MINUTE_SIZE = 16 /* size of a time such as 2027-01-01T09:00 */
+};
 
 /* If a text at the end has several newlines, libyaml ends the document with "...". That must go, because the next job
  * follows. The last member of a job is never such a text. */
@@ -62,10 +67,10 @@ static void show_time(const struct zone *zone, const struct times *times, int in
     out[LOCAL_MINUTE_SIZE - 6] = ' ';
 }
 
-static struct times our_times(const struct schedule *schedule, int64_t at, int count)
+static struct times our_times(const struct schedule *schedule, const cJSON *job, int64_t at, int count)
 {
     struct times times = {.count = 0};
-    while (times.count < count && schedule_next(schedule, at, &at))
+    while (times.count < count && migration_next_time(schedule, job, &at))
         times.at[times.count++] = at;
     return times;
 }
@@ -84,19 +89,22 @@ static void add_rows(struct migrated_job *job, const struct schedule *schedule, 
 {
     const bool disabled = cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(job->json, "enabled"));
     const struct zone *zone = schedule_zone(schedule);
-    struct times ours = our_times(schedule, now_ms, disabled ? 0 : count);
+    const cJSON *given = cJSON_GetObjectItemCaseSensitive(job->json, "schedule"), *member = given->child;
+    struct times ours = our_times(schedule, job->json, now_ms, disabled ? 0 : count);
     struct times theirs = their_times(job, zone, now_ms, disabled ? 0 : count);
     int rows = ours.count > theirs.count ? ours.count : theirs.count;
-    for (int i = 0; i == 0 || i < rows; i++) {
+    for (int i = 0; i == 0 || i < rows || member != NULL; i++) {
         char our_time[TIME_TEXT_SIZE], their_time[TIME_TEXT_SIZE];
         bool same =
             i >= rows || !job->has_reading || (i < ours.count && i < theirs.count && ours.at[i] == theirs.at[i]);
         show_time(zone, &ours, i, our_time);
         show_time(zone, &theirs, i, their_time);
         table_cell(table, CELL_PLAIN, i == 0 ? member_string(job->json, "name") : " ");
-        table_cell(table, CELL_PLAIN, i == 0 ? member_string(job->json, "schedule") : " ");
+        table_cell(table, CELL_PLAIN, member != NULL ? member->valuestring : i == 0 ? given->valuestring : " ");
+        member = member != NULL ? member->next : NULL;
         table_cell(table, CELL_PLAIN, our_time);
-        table_cell(table, CELL_PLAIN, their_time);
+        if (table->column_count == COLUMNS_COMPARED)
+            table_cell(table, CELL_PLAIN, their_time);
         table_cell(table, same ? CELL_PLAIN : CELL_BAD, disabled ? "disabled" : same ? " " : "differs");
         table_cell(table, CELL_FAINT, i == 0 ? zone_name(zone) : " ");
     }
@@ -121,8 +129,9 @@ void migration_append_times(struct migration *migration, int64_t now_ms, int cou
 static int show_times(struct invocation *invocation, struct migration *migration, const char *tool)
 {
     const char *const headers[] = {"JOB", "SCHEDULE", "CHRONOS", tool, "", "TIMEZONE", NULL};
+    const char *const alone[] = {"JOB", "SCHEDULE", "CHRONOS", "", "TIMEZONE", NULL};
     struct table table;
-    table_init(&table, headers);
+    table_init(&table, tool != NULL ? headers : alone);
     migration_append_times(migration, invocation->now_ms, TIMES_SHOWN, &table);
     return invocation_table(invocation, &table);
 }

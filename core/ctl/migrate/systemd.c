@@ -1,0 +1,281 @@
+#include "ctl/migrate/systemd.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+
+#define DAY_MS (INT64_C(24) * 60 * 60 * 1000)
+
+enum { TEXT_FILES_MAX = 4000 };
+
+/* --- the output of `systemctl cat` --- */
+
+/* Each file follows a line "# /path". */
+struct piece {
+    char unit[UNIT_NAME_SIZE];
+    bool is_drop_in;
+    const char *begin, *end;
+};
+
+static bool has_suffix(const char *text, const char *suffix)
+{
+    return strlen(text) > strlen(suffix) && strcmp(text + strlen(text) - strlen(suffix), suffix) == 0;
+}
+
+static bool read_header(const char *line, struct piece *ret)
+{
+    char path[FILE_PATH_SIZE];
+    const size_t size = strncmp(line, "# /", 3) == 0 ? strcspn(line + 2, " \n") : sizeof path;
+    if (size >= sizeof path || strchr("\n", line[2 + size + strspn(line + 2 + size, " ")]) == NULL)
+        return false;
+    memcpy(path, line + 2, size);
+    path[size] = '\0';
+    char *slash = strrchr(path, '/');
+    ret->is_drop_in = has_suffix(path, ".conf") && slash - path > 2 && strncmp(slash - 2, ".d", 2) == 0;
+    if (ret->is_drop_in)
+        slash[-2] = '\0';
+    (void)snprintf(ret->unit, sizeof ret->unit, "%s", strrchr(path, '/') + 1);
+    return ret->is_drop_in || has_suffix(path, ".timer") || has_suffix(path, ".service");
+}
+
+static const char *next_header(const char *at, struct piece *ret)
+{
+    while (*at != '\0' && !read_header(at, ret)) {
+        at += strcspn(at, "\n");
+        at += *at == '\n';
+    }
+    return at;
+}
+
+struct pieces {
+    struct piece *all;
+    size_t count;
+};
+
+static bool split_text(const char *text, struct pieces *ret)
+{
+    struct piece next;
+    *ret = (struct pieces){.all = calloc(TEXT_FILES_MAX, sizeof *ret->all)};
+    for (const char *at = next_header(text, &next); ret->all != NULL && *at != '\0';) {
+        if (ret->count == TEXT_FILES_MAX)
+            return false;
+        struct piece *piece = &ret->all[ret->count++];
+        *piece = next;
+        piece->begin = at + strcspn(at, "\n");
+        at = piece->end = next_header(piece->begin, &next);
+    }
+    return ret->all != NULL;
+}
+
+static bool is_file_of(const struct piece *piece, const char *name)
+{
+    const char *sign = strchr(name, '@');
+    const size_t prefix = sign != NULL ? (size_t)(sign + 1 - name) : 0;
+    return !piece->is_drop_in &&
+           (strcmp(piece->unit, name) == 0 ||
+            (sign != NULL && strchr(sign, '.') != NULL && strncmp(piece->unit, name, prefix) == 0 &&
+             strcmp(piece->unit + prefix, strrchr(sign, '.')) == 0));
+}
+
+static enum status load(struct unit *unit, const struct pieces *pieces, const struct systemd_options *options,
+                        struct error *err)
+{
+    size_t i = 0;
+    while (i < pieces->count && !is_file_of(&pieces->all[i], unit->name))
+        i++;
+    if (i == pieces->count)
+        return unit_load(unit, options->folder, options->root, err);
+    enum status status;
+    do
+        status = unit_parse(
+            unit, (struct bytes){pieces->all[i].begin, (size_t)(pieces->all[i].end - pieces->all[i].begin)}, err);
+    while (status == STATUS_OK && ++i < pieces->count && pieces->all[i].is_drop_in);
+    return status;
+}
+
+/* --- a timer --- */
+
+struct timer {
+    struct migration *migration;
+    const struct systemd_options *options;
+    struct unit unit, service;
+    struct timer_times times;
+    struct buffer remarks;
+};
+
+static void add_year(struct timer *t, cJSON *json, const char *member, const char *zone_name, int year)
+{
+    const struct zone *zone;
+    struct error ignored;
+    char text[TIME_TEXT_SIZE];
+    const int64_t local_s = days_from_civil(year, 1, 1) * 24 * 60 * 60;
+    if (zone_table_get(t->migration->zones, zone_name, &zone, &ignored) != STATUS_OK)
+        return;
+    const int32_t offset_s = zone_offset(zone, local_s);
+    time_format_local((local_s - offset_s) * 1000, offset_s, text);
+    (void)cJSON_AddStringToObject(json, member, text);
+}
+
+static void add_schedule(struct timer *t, cJSON *json)
+{
+    const struct timer_times *times = &t->times;
+    const char *texts[JOB_SCHEDULES_MAX], *zone = times->zone[0] != '\0' ? times->zone : t->options->timezone;
+    int count = 0;
+    for (; count < (int)times->count; count++)
+        texts[count] = times->schedules[count];
+    if (times->at_boot && t->options->hosts != NULL && count < JOB_SCHEDULES_MAX)
+        texts[count++] = "@reboot";
+    (void)cJSON_AddItemToObject(
+        json, "schedule",
+        count > 1 ? cJSON_CreateStringArray(texts, count) : cJSON_CreateString(count > 0 ? texts[0] : "@manually"));
+    (void)cJSON_AddStringToObject(json, "timezone", zone);
+    (void)cJSON_AddStringToObject(json, "dst_gap", "skip");
+    if (times->has_both_days)
+        (void)cJSON_AddStringToObject(json, "day_match", "all");
+    if (times->first_year != 0)
+        add_year(t, json, "start_at", zone, times->first_year);
+    if (times->last_year != 0)
+        add_year(t, json, "end_at", zone, times->last_year + 1);
+    if (times->lacks_times)
+        buffer_append_string(&t->remarks, MIGRATE_DISABLED "the job has other due times than the timer");
+    if (count == 0)
+        buffer_append_string(&t->remarks, "\nthe job only runs when it is triggered");
+}
+
+/* A timer that elapses while its service runs starts it again afterwards. */
+static void add_manners(struct timer *t, cJSON *json)
+{
+    const char *delay = unit_value(&t->unit, "Timer.RandomizedDelaySec");
+    char text[DURATION_TEXT_SIZE];
+    int64_t ms;
+    (void)cJSON_AddStringToObject(json, "concurrency", "queue");
+    (void)cJSON_AddStringToObject(json, "missed_run_policy",
+                                  unit_is_true(&t->unit, "Timer.Persistent") ? "execute_one" : "ignore");
+    (void)cJSON_AddStringToObject(json, "on_node_loss", "fail");
+    if (delay != NULL && unit_read_span(delay, &ms) && ms > 0) {
+        duration_format(ms < DAY_MS ? ms : DAY_MS, text);
+        (void)cJSON_AddStringToObject(json, "jitter", text);
+        buffer_append_string(&t->remarks, ms > DAY_MS ? "\nRandomizedDelaySec is cut to 1d, the most jitter" : "");
+    }
+    if (t->options->hosts == NULL)
+        return;
+    cJSON *placement = cJSON_AddObjectToObject(json, "placement");
+    (void)cJSON_AddItemToObject(placement, "hosts", cJSON_Duplicate(t->options->hosts, true));
+    (void)cJSON_AddTrueToObject(placement, "all");
+    (void)cJSON_AddTrueToObject(json, "autonomous");
+}
+
+static void add_description(struct timer *t, cJSON *json)
+{
+    const char *given = unit_value(&t->service, "Unit.Description");
+    struct buffer text;
+    buffer_init(&text, UNIT_BYTES_MAX);
+    (void)unit_expand(&t->service, given != NULL ? given : "", &text);
+    if (text.size > 0 && utf8_valid(text.data, text.size, NULL))
+        (void)cJSON_AddStringToObject(json, "description", text.data);
+    buffer_deinit(&text);
+}
+
+/* INVALID: a node would refuse the schedule. */
+static enum status check_times(struct timer *t, const cJSON *json, struct error *err)
+{
+    struct schedule *schedule;
+    int64_t now_ms = clock_system.wall_ms(clock_system.arg);
+    enum status status = migration_schedule(t->migration, json, &schedule, err);
+    if (status != STATUS_OK)
+        return status;
+    status = schedule_check_reachable(schedule, now_ms, err);
+    if (status == STATUS_OK && t->times.last_year != 0 && !migration_next_time(schedule, json, &now_ms))
+        status = error_set(err, STATUS_INVALID, "its years have no further due time");
+    if (t->times.is_hourly && zone_keeps_changing(schedule_zone(schedule)))
+        buffer_append_string(&t->remarks, "\nthe job also runs in the hour that the clock repeats in autumn; systemd "
+                                          "may leave that hour out");
+    schedule_free(schedule);
+    return status;
+}
+
+static enum status add_job(struct timer *t, struct error *err)
+{
+    char name[UNIT_NAME_SIZE];
+    cJSON *json = cJSON_CreateObject();
+    timer_read_times(&t->unit, &t->times, &t->remarks);
+    add_description(t, json);
+    add_schedule(t, json);
+    const enum status status = check_times(t, json, err);
+    if (status != STATUS_OK) {
+        cJSON_Delete(json);
+        return status;
+    }
+    systemd_add_service(&t->service, t->options->user, json, &t->remarks);
+    add_manners(t, json);
+    systemd_report_rest(&t->unit, &t->remarks);
+    systemd_report_rest(&t->service, &t->remarks);
+    (void)snprintf(name, sizeof name, "%.*s", (int)(strlen(t->unit.name) - strlen(".timer")), t->unit.name);
+    struct migrated_job *job = migration_add(t->migration, json, name, name);
+    if (job == NULL)
+        return STATUS_OK;
+    migration_quote(t->migration, job, &(struct buffer){0}, t->unit.name);
+    migration_warn_lines(t->migration, job, 0, &t->remarks);
+    migration_fit(t->migration, job, 0);
+    return STATUS_OK;
+}
+
+static enum status convert(struct timer *t, const struct pieces *pieces, struct error *err)
+{
+    if (!has_suffix(t->unit.name, ".timer"))
+        return error_set(err, STATUS_INVALID, "it is not a timer; name the file that ends in .timer");
+    if (has_suffix(t->unit.name, "@.timer"))
+        return error_set(err, STATUS_INVALID, "it is a template; name an instance, as in backup@home.timer");
+    enum status status = load(&t->unit, pieces, t->options, err);
+    if (status != STATUS_OK)
+        return status;
+    timer_service_name(&t->unit, t->service.name);
+    if (!has_suffix(t->service.name, ".service"))
+        return error_set(err, STATUS_INVALID, "it starts %s, which is not a service", t->service.name);
+    status = load(&t->service, pieces, t->options, err);
+    if (status != STATUS_OK)
+        return status;
+    if (!utf8_valid(t->unit.settings.data, t->unit.settings.size, NULL) ||
+        !utf8_valid(t->service.settings.data, t->service.settings.size, NULL))
+        return error_set(err, STATUS_INVALID, "systemd refuses settings that are not UTF-8");
+    const bool fits =
+        migration_spend(t->migration, MIGRATE_READ_BYTES, t->unit.settings.size + t->service.settings.size);
+    return fits ? add_job(t, err) : STATUS_OK;
+}
+
+static void take_timer(struct migration *migration, const char *name, const struct pieces *pieces,
+                       const struct systemd_options *options)
+{
+    struct timer t = {.migration = migration, .options = options};
+    struct error err;
+    unit_init(&t.unit, name);
+    unit_init(&t.service, "");
+    buffer_init(&t.remarks, MIGRATED_BYTES_MAX);
+    if (migration->failed == STATUS_OK && convert(&t, pieces, &err) != STATUS_OK) {
+        migration_warn(migration, NULL, 0, "left out: %s: %s", name, err.message);
+        migration->left_out++;
+    }
+    unit_deinit(&t.unit);
+    unit_deinit(&t.service);
+    buffer_deinit(&t.remarks);
+}
+
+void migrate_systemd_timer(struct migration *migration, const char *name, const struct systemd_options *options)
+{
+    take_timer(migration, name, &(struct pieces){NULL, 0}, options);
+}
+
+void migrate_systemd_text(struct migration *migration, const char *text, const struct systemd_options *options)
+{
+    struct pieces pieces;
+    if (!split_text(text, &pieces)) {
+        migration_warn(migration, NULL, 0, "it has more than %d files; migrate it in parts", TEXT_FILES_MAX);
+        pieces.count = 0;
+        migration->left_out++;
+    }
+    for (size_t i = 0; i < pieces.count; i++)
+        if (!pieces.all[i].is_drop_in && has_suffix(pieces.all[i].unit, ".timer"))
+            take_timer(migration, pieces.all[i].unit, &pieces, options);
+    free(pieces.all);
+}
