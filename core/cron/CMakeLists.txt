@@ -1,1 +1,1 @@
-chronos_module(cron USES chronos_base chronos_schedule PkgConfig::CRYPTO)
+chronos_module(cron USES chronos_base chronos_options chronos_schedule PkgConfig::CRYPTO)

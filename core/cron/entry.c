@@ -99,6 +99,14 @@ struct id cron_entry_id(struct bytes encoded)
     return id;
 }
 
+struct schedule_options cron_entry_options(const struct cron_entry *entry)
+{
+    if (entry->kind == CRON_KIND_TIMER)
+        return (struct schedule_options){.day_match = DAY_MATCH_ALL, .dst_gap = DST_GAP_SKIP, .allows_reboot = true};
+    return (struct schedule_options){.day_match = entry->vixie ? DAY_MATCH_VIXIE : DAY_MATCH_ANY,
+                                     .allows_reboot = true};
+}
+
 const char *cron_entry_next_variable(const struct cron_entry *entry, const char *previous)
 {
     const char *first = entry->environment.data;

@@ -8,7 +8,7 @@
 
 #include "base/buffer.h"
 #include "base/id.h"
-#include "base/limits.h"
+#include "schedule/schedule.h"
 
 #define CRON_ENTRY_PREFIX "cron_" /* for id_format and id_parse */
 
@@ -27,7 +27,7 @@ struct cron_entry {
     enum cron_kind kind;
     enum cron_flavour flavour;
     const char *written; /* the schedule in the words of its source: "17 * * * *", "OnCalendar=daily", "daily" */
-    /* The same for schedule_parse, in `zone`, with the default rules for clock changes. May be "@reboot". None: the
+    /* The same for schedule_parse, in `zone` and with cron_entry_options. May be "@reboot". None: the
      * source has no fixed times, or no schedule has the same ones. */
     const char *schedules[JOB_SCHEDULES_MAX];
     uint32_t schedule_count;
@@ -45,6 +45,8 @@ void cron_entry_encode(const struct cron_entry *entry, struct buffer *out);
 must_use bool cron_entry_decode(struct bytes bytes, struct cron_entry *ret);
 /* A part of the SHA-256 of the encoded entry; never zero. */
 struct id cron_entry_id(struct bytes encoded);
+
+struct schedule_options cron_entry_options(const struct cron_entry *entry);
 
 /* The "NAME=value" after `previous`, or the first one for NULL; NULL at the end. */
 const char *cron_entry_next_variable(const struct cron_entry *entry, const char *previous);

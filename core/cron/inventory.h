@@ -38,7 +38,7 @@ struct cron_note {
 /* `notes` is a reader_of the encoded notes. False at the end, or with notes->failed. */
 bool cron_note_next(struct reader *notes, struct cron_note *ret);
 
-/* An id can occur several times on a host; then none of its places is adoptable. */
+/* An id can occur several times on a host; the places that cron runs come first. */
 struct cron_item {
     struct bytes entry_bytes, place_bytes;
     struct cron_entry entry;

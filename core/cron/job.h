@@ -16,4 +16,7 @@ void cron_job_name(const struct cron_entry *entry, const struct id *id, char out
  * the entry is not of a crontab or has no schedule. Free it with cJSON_Delete. */
 cJSON *cron_job_document(const struct cron_entry *entry, const struct id *id, const char *name);
 
+/* True if `command` of a job gives this script to /bin/sh unchanged. Other scripts need `argv`. */
+bool cron_command_is_plain(const char *script);
+
 #endif

@@ -148,7 +148,8 @@ static void append_input(const char *at, struct buffer *input)
         buffer_append_char(input, '\n');
 }
 
-bool crontab_split_command(const char *text, struct buffer *command, struct buffer *input, bool *ret_backslashes)
+bool crontab_split_command(const char *text, bool is_cronie, struct buffer *command, struct buffer *input,
+                           bool *ret_backslashes)
 {
     *ret_backslashes = false;
     for (const char *at = text; *at != '\0'; at++) {
@@ -158,6 +159,8 @@ bool crontab_split_command(const char *text, struct buffer *command, struct buff
         }
         if (*at == '\\' && (at[1] == '%' || at[1] == '\\')) {
             *ret_backslashes = *ret_backslashes || at[1] == '\\';
+            if (is_cronie && at[1] == '\\')
+                buffer_append_char(command, '\\');
             at++;
         } else if (*at == '\\' && at[1] != '\0') {
             buffer_append_char(command, *at++);

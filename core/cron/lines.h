@@ -26,8 +26,9 @@ bool crontab_is_quiet(const char *line);
 bool crontab_replace_no_break_spaces(char *line, bool has_user);
 
 /* Splits a command at its first unescaped "%"; every further one is a newline of the standard input, and "\%" is "%".
- * True if there is one. Debian's cron also turns two backslashes in the command into one; *ret_backslashes is then
- * true. */
-bool crontab_split_command(const char *text, struct buffer *command, struct buffer *input, bool *ret_backslashes);
+ * True if there is one. Debian's cron also turns two backslashes in the command into one, and cronie keeps both;
+ * *ret_backslashes is true if there are such. */
+bool crontab_split_command(const char *text, bool is_cronie, struct buffer *command, struct buffer *input,
+                           bool *ret_backslashes);
 
 #endif

@@ -13,7 +13,7 @@
     X(FILE_NAME, "ignored", "cron ignores the file because of its name")                                               \
     X(FILE_OWNER, "ignored", "cron ignores the file because of its owner")                                             \
     X(FILE_MODE, "ignored", "cron ignores the file because of its mode or its hard links")                             \
-    X(FILE_SYNTAX, "ignored", "cron ignores the file because of an error in a line")                                   \
+    X(FILE_SYNTAX, "ignored", "cron ignores the file because of an error in a line, or too many lines")                \
     X(NO_NEWLINE, "ignored", "cron ignores it, because the last line of the file has no newline")                      \
     X(UNKNOWN_USER, "ignored", "cron ignores it, because the file names a user that the host does not have")           \
     X(NEVER, "ignored", "the schedule has no due time")                                                                \
@@ -25,7 +25,8 @@
     X(ZONE, "inexact", "the time zone has no known name")                                                              \
     X(DUPLICATE, "duplicate", "the host has another line that is equal, apart from secrets")                           \
     X(USER_NOT_ALLOWED, "user_not_allowed", "agent.yaml does not allow the user")                                      \
-    X(HOST_NOT_ALLOWED, "host_not_allowed", "agent.yaml does not have allow_adopt: true")
+    X(HOST_NOT_ALLOWED, "host_not_allowed", "agent.yaml does not have allow_adopt: true")                              \
+    X(DIALECT, "inexact", "versions of cronie read this schedule differently")
 
 enum cron_obstacle {
 #define X(name, word, text) CRON_OBSTACLE_##name,

@@ -17,15 +17,22 @@ struct cron_system {
     const char *root;
     bool is_installed;
     enum cron_flavour flavour;
+    const char *spool;            /* the folder of users' crontabs that this cron reads */
     char zone[CRON_ZONE_MAX + 1]; /* "": it has no name */
     char default_path[CRON_DEFAULT_PATH_SIZE];
 };
 void cron_system_read(const char *root, struct cron_system *ret);
 
+/* The IANA name of the machine's time zone; not checked. False, and "UTC", if it is unknown. */
+bool cron_machine_zone(const char *root, char *out, size_t out_size);
+
 /* True for /etc/crontab, and for a file directly in /etc/cron.d or in a spool of users' crontabs. */
 bool cron_path_is_crontab(const char *path);
 /* The owner of a user's crontab: "ann" for /var/spool/cron/crontabs/ann. Points into `path`; NULL for other files. */
 const char *cron_path_owner(const char *path);
+
+/* True for a file of /etc/cron.d that this cron ignores because of its name, such as "backup.sh" or "x.dpkg-old". */
+bool cron_path_is_passed_over(enum cron_flavour flavour, const char *path);
 
 struct cron_file {
     struct buffer text;

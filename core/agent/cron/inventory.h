@@ -7,6 +7,7 @@
 #include <sys/types.h>
 
 #include "cron/scan.h"
+#include "link/message.h"
 
 enum { INVENTORY_LOOK_MS = 30 * 1000 };
 
@@ -14,8 +15,9 @@ struct keeper;
 
 struct inventory {
     struct buffer bytes; /* cron/inventory.h; empty with `inventory: false` */
-    uint8_t digest[CRON_DIGEST_SIZE];
+    uint8_t digest[LINK_DIGEST_SIZE];
     bool is_known; /* the first scan has ended */
+    bool is_told; /* the node of this link has the digest */
     uint64_t stamp;
     int64_t look_ms, read_ms; /* of the next look, and of the next one that reads also unchanged files */
     pid_t child;              /* 0: none, or reaped */
@@ -30,6 +32,10 @@ void inventory_deinit(struct inventory *inventory);
 void inventory_refresh(struct inventory *inventory);
 /* The key for cron_table_digest. It follows from the host's private key. */
 void inventory_key(const struct keeper *keeper, uint8_t out[CRON_KEY_SIZE]);
+
+/* For the connection: a new link is up, and the node asks for a piece. */
+void inventory_relink(struct inventory *inventory);
+void inventory_answer(struct keeper *keeper, const struct link_piece *asked);
 
 /* For the keeper's loop. inventory_work returns the time of its next work. */
 int64_t inventory_work(struct keeper *keeper);

@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "cron/command_name.h"
 #include "cron/lines.h"
+#include "cron/system.h"
 #include "ctl/manifest/object_index.h"
 #include "ctl/migrate/command.h"
 #include "ctl/migrate/crontab_users.h"
@@ -342,10 +343,9 @@ static void warn_of_command(struct crontab *tab, struct migrated_job *job, const
             "\"%.*s\" is a user of this machine, not a program: cron cannot run this line in a user's crontab",
             (int)strcspn(command, " \t"), command);
     if (entry->user != NULL && strcmp(entry->user, "root") == 0)
-        migration_warn(
-            to, job, tab->line,
-            "in the packaged service, root has no capabilities and cannot write to /etc and /usr: run jobs "
-            "that administer the machine on a host (--hosts)");
+        migration_warn(to, job, tab->line,
+                       "in the packaged service, root has no capabilities and cannot write to /etc and /usr: run jobs "
+                       "that administer the machine on a host (--hosts)");
     if (secret != NULL)
         migration_warn(to, job, tab->line,
                        "every user who can read jobs sees the secret after %.*s: write it into env as ${file:/path}, "
@@ -541,7 +541,7 @@ static void take_entry(struct crontab *tab, char *line)
         leave_out(tab, line, "the schedule is too long");
     } else {
         check_reachable(tab, &entry);
-        entry.has_input = crontab_split_command(at, &entry.command, &entry.input, &entry.backslashes);
+        entry.has_input = crontab_split_command(at, false, &entry.command, &entry.input, &entry.backslashes);
         if (entry.user != NULL)
             note_user(tab, entry.user);
         add_job(tab, &entry, line, at);
@@ -594,7 +594,7 @@ static void warn_of_text(struct migration *migration, const struct migrate_text 
 static void warn_of_file(struct crontab *tab)
 {
     struct migration *to = tab->migration;
-    if (crontab_is_passed_over(tab->options->path))
+    if (cron_path_is_passed_over(CRON_FLAVOUR_DEBIAN, tab->options->path))
         migration_warn(to, NULL, 0,
                        "Debian's cron ignores files in /etc/cron.d whose names have other characters than letters, "
                        "digits, \"_\" and \"-\", "
@@ -651,7 +651,7 @@ void migrate_crontab(struct migration *migration, struct migrate_text *text, con
         *newline = *newline == '\n' ? '\0' : *newline;
     if (!find_format(&tab, at, end))
         end = at;
-    tab.owner = tab.system ? NULL : options->user != NULL ? options->user : crontab_owner(options->path);
+    tab.owner = tab.system ? NULL : options->user != NULL ? options->user : cron_path_owner(options->path);
     warn_of_text(migration, text);
     for (char *next; at < end && migration->failed == STATUS_OK; at = next) {
         next = at + strlen(at) + 1; /* the line may become shorter */

@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "cron/lines.h"
+#include "cron/system.h"
 #include "ctl/migrate/schedules.h"
 
 enum { USER_SIZE = 64, VALUE_MAX = 1 << 20, FOLDERS_MAX = 32 /* of a PATH that are searched */ };
@@ -154,7 +155,7 @@ enum crontab_format crontab_find_format(const char *text, const char *end, const
     if (options->format != CRONTAB_GUESS)
         return options->format;
     struct evidence evidence = gather(text, end);
-    if (!evidence.any || evidence.impossible || crontab_owner(options->path) != NULL)
+    if (!evidence.any || evidence.impossible || cron_path_owner(options->path) != NULL)
         return CRONTAB_USER;
     if (evidence.root || is_system_path(options->path) || (evidence.user && !evidence.program))
         return CRONTAB_SYSTEM;
@@ -165,21 +166,4 @@ enum crontab_format crontab_find_format(const char *text, const char *end, const
                    "--format user",
                    evidence.name);
     return CRONTAB_GUESS;
-}
-
-const char *crontab_owner(const char *path)
-{
-    static const char *const folders[] = {"/var/spool/cron/crontabs/", "/var/spool/cron/tabs/", "/var/spool/cron/",
-                                          NULL};
-    for (const char *const *folder = folders; path != NULL && *folder != NULL; folder++)
-        if (strncmp(path, *folder, strlen(*folder)) == 0 && strchr(path + strlen(*folder), '/') == NULL &&
-            path[strlen(*folder)] != '\0')
-            return path + strlen(*folder);
-    return NULL;
-}
-
-bool crontab_is_passed_over(const char *path)
-{
-    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
-    return path != NULL && strncmp(path, "/etc/cron.d/", 12) == 0 && path[12 + strspn(path + 12, allowed)] != '\0';
 }

@@ -19,10 +19,4 @@ enum crontab_format crontab_find_format(const char *text, const char *end, const
  * the crontab, or NULL). */
 bool crontab_begins_with_user(const char *command, const char *path, unsigned *lookups);
 
-/* The owner of a crontab: "ann" for /var/spool/cron/crontabs/ann. Points into `path`; may be NULL. */
-const char *crontab_owner(const char *path);
-
-/* True for a file of /etc/cron.d that Debian's cron ignores, such as "backup.sh" or "x.dpkg-old". */
-bool crontab_is_passed_over(const char *path);
-
 #endif

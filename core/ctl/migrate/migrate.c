@@ -6,6 +6,7 @@
 
 #include "base/file.h"
 #include "ctl/commands/commands.h"
+#include "cron/system.h"
 #include "ctl/migrate/migrate.h"
 #include "ctl/migrate/systemd.h"
 #include "ctl/migrate/text.h"
@@ -60,50 +61,13 @@ static int read_format(const struct invocation *invocation, enum crontab_format 
     return complain_usage("--format %s: it is user or system", format);
 }
 
-/* Takes the zone's name out of "../usr/share/zoneinfo/Europe/Berlin". */
-static bool zone_from_link(const char *path, char *out, size_t out_size)
-{
-    char target[FILE_PATH_SIZE];
-    ssize_t size = readlink(path, target, sizeof target - 1);
-    if (size <= 0)
-        return false;
-    target[size] = '\0';
-    const char *name = strstr(target, "/zoneinfo/");
-    if (name == NULL)
-        return false;
-    (void)snprintf(out, out_size, "%s", name + strlen("/zoneinfo/"));
-    return true;
-}
-
-/* Reads the first word of a file. */
-static bool zone_from_file(const char *path, char *out, size_t out_size)
-{
-    struct buffer text;
-    struct error err;
-    buffer_init(&text, 4096);
-    bool found = file_read(path, &text, &err) == STATUS_OK && text.size > 0;
-    if (found)
-        (void)snprintf(out, out_size, "%.*s", (int)strcspn(text.data, " \t\r\n"), text.data);
-    buffer_deinit(&text);
-    return found && *out != '\0';
-}
-
-/* The IANA name of this machine's time zone, which its cron uses. False, and "UTC", if it is unknown. */
-static bool machine_zone(char *out, size_t out_size)
-{
-    if (zone_from_link("/etc/localtime", out, out_size) || zone_from_file("/etc/timezone", out, out_size))
-        return true;
-    (void)snprintf(out, out_size, "UTC");
-    return access("/etc/localtime", F_OK) != 0; /* without the file, the C library uses UTC */
-}
-
 /* The time zone of the flag, or that of this machine, which is then reported. */
 static const char *crontab_zone(const struct invocation *invocation, struct migration *migration, char out[ZONE_SIZE])
 {
     const char *given = arguments_text(&invocation->arguments, "timezone");
     if (given != NULL)
         return given;
-    bool known = machine_zone(out, ZONE_SIZE) && migration_has_zone(migration, out);
+    bool known = cron_machine_zone("", out, ZONE_SIZE) && migration_has_zone(migration, out);
     if (!known)
         strcpy(out, "UTC");
     migration_note(migration,
@@ -142,7 +106,7 @@ static int convert_dkron(struct invocation *invocation, struct migration *migrat
     int code = check_flags(invocation, migration);
     if (code != EXIT_CODE_OK)
         return code;
-    if (given == NULL && !(machine_zone(zone, sizeof zone) && migration_has_zone(migration, zone)))
+    if (given == NULL && !(cron_machine_zone("", zone, sizeof zone) && migration_has_zone(migration, zone)))
         strcpy(zone, "UTC");
     migration->nothing = "the file has no job";
     migrate_dkron(migration, text, given != NULL ? given : zone);

@@ -1,0 +1,254 @@
+#include "agent/cron/inventory.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "agent/clocks.h"
+#include "agent/keeper.h"
+#include "agent/sockets.h"
+
+enum {
+    READ_EVERY_MS = 60 * 60 * 1000, /* the stamp does not cover users from the network, or the database of rpm */
+    SCAN_MS = 5 * 60 * 1000,
+    PIECE_SIZE = 64 << 10,
+    ANSWER_FD = STDERR_FILENO + 1,
+};
+
+/* What the child writes; the inventory follows it. */
+struct answer {
+    uint64_t stamp, size;
+    uint8_t digest[LINK_DIGEST_SIZE];
+    uint64_t has_read; /* 0: the stamp is the old one */
+};
+
+void inventory_init(struct inventory *inventory)
+{
+    *inventory = (struct inventory){.pipe = -1};
+    buffer_init(&inventory->bytes, sizeof(struct answer) + CRON_INVENTORY_SIZE_MAX + PIECE_SIZE);
+    buffer_init(&inventory->incoming, inventory->bytes.limit);
+}
+
+/* Does not wait: a process that reads a dead disk cannot end. The keeper's loop reaps it. */
+static void stop_child(struct inventory *inventory)
+{
+    if (inventory->child != 0)
+        (void)kill(inventory->child, SIGKILL);
+    fd_close(&inventory->pipe);
+    buffer_deinit(&inventory->incoming);
+    buffer_init(&inventory->incoming, inventory->bytes.limit);
+}
+
+void inventory_deinit(struct inventory *inventory)
+{
+    stop_child(inventory);
+    buffer_deinit(&inventory->bytes);
+}
+
+void inventory_refresh(struct inventory *inventory)
+{
+    inventory->look_ms = inventory->read_ms = 0;
+}
+
+void inventory_reaped(struct inventory *inventory, pid_t pid)
+{
+    if (pid == inventory->child)
+        inventory->child = 0;
+}
+
+void inventory_key(const struct keeper *keeper, uint8_t out[CRON_KEY_SIZE])
+{
+    _Static_assert((int)CRON_KEY_SIZE == (int)LINK_DIGEST_SIZE, "the key is a digest");
+    uint8_t text[16 + LINK_KEY_SIZE] = "crontab digests";
+    memcpy(text + 16, keeper->identity.seed, LINK_KEY_SIZE);
+    link_digest(text, sizeof text, out);
+    explicit_bzero(text, sizeof text);
+}
+
+/* --- the child --- */
+
+static bool write_all(const void *data, size_t size)
+{
+    for (ssize_t written = 0; size > 0; data = (const char *)data + written, size -= (size_t)written)
+        if ((written = write(ANSWER_FD, data, size)) < 0)
+            return false;
+    return true;
+}
+
+static bool allows_user(const void *users, const char *user)
+{
+    return allowed_has(users, user);
+}
+
+/* The child must not keep the keeper's lock, link or pipes open. */
+static bool detach(int answer, pid_t keeper)
+{
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != keeper || dup2(answer, ANSWER_FD) < 0)
+        return false;
+    (void)fcntl(ANSWER_FD, F_SETFD, FD_CLOEXEC);
+    (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + 5);
+#ifdef SYS_close_range
+    if (syscall(SYS_close_range, ANSWER_FD + 1, ~0U, 0) == 0)
+        return true;
+#endif
+    for (int fd = ANSWER_FD + 1, end = (int)sysconf(_SC_OPEN_MAX); fd < end && fd < 65536; fd++)
+        close(fd);
+    return true;
+}
+
+static bool look(const struct keeper *keeper, bool must_read)
+{
+    const struct settings *settings = &keeper->settings;
+    struct cron_scan_options options = {.root = settings->cron_root,
+                                        .allows_adoption = settings->allows_adopt,
+                                        .allows_user = allows_user,
+                                        .arg = &settings->users};
+    struct answer answer = {.stamp = cron_scan_stamp(options.root)};
+    struct buffer bytes;
+    buffer_init(&bytes, CRON_INVENTORY_SIZE_MAX);
+    inventory_key(keeper, options.key);
+    answer.has_read = must_read || answer.stamp != keeper->inventory.stamp;
+    if (answer.has_read && cron_scan(&options, &bytes) != STATUS_OK)
+        return false;
+    answer.size = bytes.size;
+    if (bytes.size > 0)
+        link_digest(bytes.data, bytes.size, answer.digest);
+    return write_all(&answer, sizeof answer) && write_all(bytes.data, bytes.size);
+}
+
+/* --- the keeper --- */
+
+static void give_up(struct inventory *inventory, const char *cause)
+{
+    LOG_WARN("cannot read the inventory; trying again", LOG_STRING("cause", cause));
+    inventory->read_ms = 0;
+    stop_child(inventory);
+}
+
+static void start_child(struct keeper *keeper, int64_t now_ms)
+{
+    struct inventory *inventory = &keeper->inventory;
+    const bool must_read = now_ms >= inventory->read_ms;
+    const pid_t own = getpid();
+    int ends[2] = {-1, -1};
+    const pid_t pid = pipe2(ends, O_CLOEXEC) == 0 && fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0 ? fork() : -1;
+    if (pid == 0)
+        _exit(detach(ends[1], own) && look(keeper, must_read) ? 0 : 1);
+    inventory->pipe = ends[0];
+    inventory->child = pid > 0 ? pid : 0;
+    inventory->deadline_ms = now_ms + SCAN_MS;
+    if (must_read)
+        inventory->read_ms = now_ms + READ_EVERY_MS;
+    if (pid < 0)
+        give_up(inventory, strerror(errno));
+    fd_close(&ends[1]);
+}
+
+/* Takes the bytes of `incoming`. */
+static void replace(struct inventory *inventory, const uint8_t digest[LINK_DIGEST_SIZE])
+{
+    const struct buffer old = inventory->bytes;
+    inventory->bytes = inventory->incoming;
+    inventory->incoming = old;
+    inventory->is_told &= memcmp(inventory->digest, digest, LINK_DIGEST_SIZE) == 0;
+    memcpy(inventory->digest, digest, LINK_DIGEST_SIZE);
+    inventory->is_known = true;
+}
+
+static void take_answer(struct inventory *inventory)
+{
+    struct answer answer = {.size = UINT64_MAX};
+    if (inventory->incoming.size >= sizeof answer) {
+        memcpy(&answer, inventory->incoming.data, sizeof answer);
+        buffer_consume(&inventory->incoming, sizeof answer);
+    }
+    if (answer.size != inventory->incoming.size) {
+        give_up(inventory, "its process ended early");
+        return;
+    }
+    inventory->stamp = answer.stamp;
+    if (answer.has_read)
+        replace(inventory, answer.digest);
+    stop_child(inventory);
+}
+
+struct pollfd inventory_pollfd(const struct inventory *inventory)
+{
+    return (struct pollfd){.fd = inventory->pipe, .events = POLLIN};
+}
+
+void inventory_handle(struct keeper *keeper)
+{
+    struct inventory *inventory = &keeper->inventory;
+    char piece[PIECE_SIZE];
+    const ssize_t size = read(inventory->pipe, piece, sizeof piece);
+    if (size == 0)
+        take_answer(inventory);
+    else if (size > 0)
+        buffer_append(&inventory->incoming, piece, (size_t)size);
+}
+
+static void start_look(struct keeper *keeper, int64_t now_ms)
+{
+    struct inventory *inventory = &keeper->inventory;
+    inventory->look_ms = now_ms + INVENTORY_LOOK_MS;
+    if (keeper->settings.has_inventory) {
+        start_child(keeper, now_ms);
+        return;
+    }
+    replace(inventory, (const uint8_t[LINK_DIGEST_SIZE]){0});
+    stop_child(inventory);
+    inventory->look_ms = INT64_MAX;
+}
+
+/* --- the link --- */
+
+static struct link_piece whole(const struct inventory *inventory)
+{
+    struct link_piece piece = {.size = (uint32_t)inventory->bytes.size};
+    memcpy(piece.digest, inventory->digest, sizeof piece.digest);
+    return piece;
+}
+
+void inventory_relink(struct inventory *inventory)
+{
+    inventory->is_told = false;
+}
+
+void inventory_answer(struct keeper *keeper, const struct link_piece *asked)
+{
+    struct link_piece piece = whole(&keeper->inventory);
+    piece.offset = asked->offset < piece.size ? asked->offset : 0;
+    const size_t rest = piece.size - piece.offset;
+    if (rest > 0)
+        piece.data = (struct bytes){keeper->inventory.bytes.data + piece.offset, rest < LINK_PIECE_MAX ? rest : LINK_PIECE_MAX};
+    uplink_send(&keeper->connection.uplink, LINK_PIECE, &piece);
+}
+
+static void tell(struct keeper *keeper)
+{
+    struct inventory *inventory = &keeper->inventory;
+    if (!inventory->is_known || inventory->is_told || keeper->connection.stage != CONNECTION_UP)
+        return;
+    const struct link_piece piece = whole(inventory);
+    uplink_send(&keeper->connection.uplink, LINK_INVENTORY, &piece);
+    inventory->is_told = true;
+}
+
+int64_t inventory_work(struct keeper *keeper)
+{
+    struct inventory *inventory = &keeper->inventory;
+    const int64_t now_ms = boottime_ms();
+    if (inventory->pipe >= 0 && now_ms >= inventory->deadline_ms)
+        give_up(inventory, "a disk or the user database does not answer");
+    if (inventory->pipe < 0 && inventory->child == 0 && now_ms >= inventory->look_ms)
+        start_look(keeper, now_ms);
+    tell(keeper);
+    if (inventory->pipe >= 0)
+        return inventory->deadline_ms;
+    return inventory->child != 0 ? INT64_MAX : inventory->look_ms; /* the child's end wakes the loop */
+}
