@@ -220,6 +220,7 @@ static void take_welcome(struct keeper *keeper, const struct link_welcome *welco
     connection->trouble = TROUBLE_NONE;
     connection->unanswered_ms = 0;
     connection->beat_every_ms = LINK_BEAT_MS;
+    inventory_relink(&keeper->inventory);
     TEXT_COPY(connection->node, welcome->node);
     held_relink(&keeper->held);
     LOG_INFO("connected", LOG_STRING("node", welcome->node), LOG_STRING("address", connection->redial.target));
@@ -274,6 +275,8 @@ static void take_message(struct keeper *keeper, const struct link_message *messa
         return;
     else if (message->type == LINK_UPDATE)
         take_update(keeper, &message->welcome);
+    else if (message->type == LINK_ASK && id_is_zero(&message->piece.job))
+        inventory_answer(keeper, &message->piece);
     else if (message->type == LINK_LEASE)
         take_lease(keeper, &message->lease);
     else if (message->type == LINK_ASSIGN)

@@ -16,7 +16,7 @@
 #include "agent/text.h"
 #include "base/service_manager.h"
 
-enum { AT_SIGNALS, AT_LINK, AT_CONTROL, AT_HELD };
+enum { AT_SIGNALS, AT_LINK, AT_INVENTORY, AT_CONTROL, AT_HELD };
 
 void keeper_reload(struct keeper *keeper)
 {
@@ -30,6 +30,7 @@ void keeper_reload(struct keeper *keeper)
     }
     log_set_lowest(keeper->settings.log_level);
     LOG_INFO("reloaded", LOG_STRING("file", keeper->paths->settings));
+    inventory_refresh(&keeper->inventory);
     connection_refresh(keeper);
 }
 
@@ -56,8 +57,10 @@ static bool take_signals(struct keeper *keeper)
         else if (signal.ssi_signo != SIGCHLD)
             return false;
     }
-    for (pid_t pid; (pid = waitpid(-1, NULL, WNOHANG)) > 0;)
+    for (pid_t pid; (pid = waitpid(-1, NULL, WNOHANG)) > 0;) {
         uplink_reaped(&keeper->connection.uplink, pid);
+        inventory_reaped(&keeper->inventory, pid);
+    }
     return true;
 }
 
@@ -71,6 +74,7 @@ static int64_t work(struct keeper *keeper)
 {
     int64_t next_ms = connection_work(keeper);
     next_ms = earlier(next_ms, held_work(keeper));
+    next_ms = earlier(next_ms, inventory_work(keeper));
     if (keeper->connection.stage == CONNECTION_WAITING)
         next_ms = earlier(next_ms, keeper->connection.deadline_ms);
     return earlier(next_ms, control_work(&keeper->control));
@@ -81,6 +85,7 @@ static bool wait_and_handle(struct keeper *keeper, int64_t until_ms)
 {
     static struct pollfd fds[AT_HELD + JOURNAL_RECORDS];
     fds[AT_SIGNALS] = (struct pollfd){.fd = keeper->signals, .events = POLLIN};
+    fds[AT_INVENTORY] = inventory_pollfd(&keeper->inventory);
     fds[AT_LINK] = uplink_pollfd(&keeper->connection.uplink);
     fds[AT_CONTROL] = control_pollfd(&keeper->control);
     uint32_t count = held_pollfds(&keeper->held, fds + AT_HELD);
@@ -88,6 +93,8 @@ static bool wait_and_handle(struct keeper *keeper, int64_t until_ms)
     if (poll(fds, AT_HELD + count, left_ms > 0 ? (int)left_ms : 0) <= 0)
         return true;
     held_handle(keeper, fds + AT_HELD, count); /* first, because messages change the list */
+    if (fds[AT_INVENTORY].revents != 0)
+        inventory_handle(keeper);
     if (fds[AT_LINK].revents & ~POLLOUT)
         connection_handle(keeper);
     if (fds[AT_CONTROL].revents != 0)
@@ -151,9 +158,11 @@ int keeper_main(const struct paths *paths)
     keeper->lock = keeper->signals = keeper->journal.fd = keeper->journal.mark_fd = keeper->held.folder = -1;
     keeper->control = (struct control){.listener = -1, .client = -1};
     boot_id_read(keeper->boot_id);
+    inventory_init(&keeper->inventory);
     connection_init(&keeper->connection);
     int code = run(keeper);
     control_close(&keeper->control);
+    inventory_deinit(&keeper->inventory);
     uplink_deinit(&keeper->connection.uplink);
     held_close(&keeper->held);
     journal_close(&keeper->journal);

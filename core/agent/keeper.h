@@ -10,6 +10,7 @@
 
 #include "agent/connection.h"
 #include "agent/control.h"
+#include "agent/cron/inventory.h"
 #include "agent/held.h"
 #include "agent/journal.h"
 #include "agent/machine.h"
@@ -24,6 +25,7 @@ struct keeper {
     uint32_t umask; /* at the start, for jobs */
     int lock, signals;
     struct journal journal;
+    struct inventory inventory;
     struct connection connection;
     struct held_list held;
     struct control control;

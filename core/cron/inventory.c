@@ -88,13 +88,6 @@ bool cron_inventory_next(struct cron_inventory_reader *reader, struct cron_item 
     return !reader->failed;
 }
 
-void cron_inventory_digest(struct bytes inventory, uint8_t out[CRON_DIGEST_SIZE])
-{
-    memset(out, 0, CRON_DIGEST_SIZE);
-    if (inventory.size > 0)
-        cron_hash(inventory, out);
-}
-
 void cron_inventory_writer_init(struct cron_inventory_writer *writer)
 {
     *writer = (struct cron_inventory_writer){.count = 0};

@@ -15,7 +15,7 @@ enum {
     CRON_NOTES_SIZE_MAX = 16 << 10,
     CRON_PATH_MAX = 400,
     CRON_PLACE_SIZE_MAX = CRON_PATH_MAX + 38,
-    CRON_DIGEST_SIZE = 16, /* of a file, and of an inventory */
+    CRON_DIGEST_SIZE = 16, /* of a file */
 };
 
 /* Where a host has an entry. */
@@ -55,9 +55,6 @@ struct cron_inventory_reader {
 struct cron_inventory_reader cron_inventory_reader_of(struct bytes inventory);
 /* False at the end, or with `failed`. */
 bool cron_inventory_next(struct cron_inventory_reader *reader, struct cron_item *ret);
-
-/* A part of the SHA-256; zeros for an empty inventory. */
-void cron_inventory_digest(struct bytes inventory, uint8_t out[CRON_DIGEST_SIZE]);
 
 /* At a limit the writer adds the note LIMIT instead, once. */
 struct cron_inventory_writer {

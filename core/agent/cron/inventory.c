@@ -225,7 +225,8 @@ void inventory_answer(struct keeper *keeper, const struct link_piece *asked)
     piece.offset = asked->offset < piece.size ? asked->offset : 0;
     const size_t rest = piece.size - piece.offset;
     if (rest > 0)
-        piece.data = (struct bytes){keeper->inventory.bytes.data + piece.offset, rest < LINK_PIECE_MAX ? rest : LINK_PIECE_MAX};
+        piece.data =
+            (struct bytes){keeper->inventory.bytes.data + piece.offset, rest < LINK_PIECE_MAX ? rest : LINK_PIECE_MAX};
     uplink_send(&keeper->connection.uplink, LINK_PIECE, &piece);
 }
 

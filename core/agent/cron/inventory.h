@@ -17,7 +17,7 @@ struct inventory {
     struct buffer bytes; /* cron/inventory.h; empty with `inventory: false` */
     uint8_t digest[LINK_DIGEST_SIZE];
     bool is_known; /* the first scan has ended */
-    bool is_told; /* the node of this link has the digest */
+    bool is_told;  /* the node of this link has the digest */
     uint64_t stamp;
     int64_t look_ms, read_ms; /* of the next look, and of the next one that reads also unchanged files */
     pid_t child;              /* 0: none, or reaped */
