@@ -1,11 +1,10 @@
-/* Decides which marks move back after the wall clock was set back, as cron(8) does: schedules that repeat within an
- * hour continue at once. Fixed times do not run twice, unless the change is so large that it corrects a wrong clock. */
+/* Moves marks back after the wall clock was set back, as slot_mark_after_step says. */
 #include <stdlib.h>
 
 #include "scheduler/scheduler_internal.h"
 #include "state/level.h"
 
-enum { CORRECTION_MS = 3 * 60 * 60 * 1000, REWIND_LEVEL = 2 };
+enum { REWIND_LEVEL = 2 };
 
 void scheduler_follow_clock(struct scheduler *s, const struct scheduler_clock *clock)
 {
@@ -88,23 +87,12 @@ static int64_t newest_run_ms(const struct job *job)
     return newest_ms;
 }
 
-static bool goes_on_at_once(const struct job *job, int64_t back_ms)
-{
-    if (job->schedule == NULL) /* held: its times are unknown */
-        return back_ms > CORRECTION_MS;
-    return schedule_repeats_hourly(job->schedule) || (back_ms > CORRECTION_MS && !schedule_is_once(job->schedule));
-}
-
 /* The job's mark after the clock change. */
 static int64_t mark_after(const struct job *job, int64_t now_ms, int64_t back_ms)
 {
-    bool is_manual = job->schedule != NULL && schedule_is_manual(job->schedule);
-    if (!job->enabled || job->deleted || job->mark_ms <= now_ms || is_manual)
+    if (!job->enabled || job->deleted || job->mark_ms <= now_ms)
         return job->mark_ms;
-    bool goes_on = goes_on_at_once(job, back_ms);
-    int64_t ran_ms = goes_on ? now_ms : newest_run_ms(job);
-    int64_t mark_ms = ran_ms > now_ms ? ran_ms : now_ms;
-    return mark_ms < job->mark_ms ? mark_ms : job->mark_ms;
+    return slot_mark_after_step(job->schedule, job->mark_ms, newest_run_ms(job), now_ms, back_ms);
 }
 
 struct rewinding {

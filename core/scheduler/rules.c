@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/codec.h"
 #include "scheduler/scheduler_internal.h"
 
 static struct bytes move_texts(char **at, struct bytes texts)
@@ -143,15 +142,14 @@ bool job_has_ended(const struct job *job)
     return job->rules != NULL && job->next_ms == INT64_MAX && job_has_end(job) && !schedule_is_manual(job->schedule);
 }
 
-/* At most up to the next slot, so that runs keep their order. */
 int64_t job_delay_ms(const struct job *job, int64_t slot_ms)
 {
-    int64_t next_ms, most_ms = job->rules != NULL ? job->rules->given.jitter_ms : 0;
-    if (most_ms == 0)
+    int64_t next_ms;
+    if (job->rules == NULL || job->rules->given.jitter_ms == 0)
         return 0;
-    if (job->schedule != NULL && job_next_slot(job, slot_ms, &next_ms) && next_ms - slot_ms < most_ms)
-        most_ms = next_ms - slot_ms;
-    return (int64_t)(hash64((uint64_t)slot_ms, job->rules->id.bytes, sizeof job->rules->id.bytes) % (uint64_t)most_ms);
+    if (job->schedule == NULL || !job_next_slot(job, slot_ms, &next_ms))
+        next_ms = INT64_MAX;
+    return slot_jitter_ms(&job->rules->id, job->rules->given.jitter_ms, slot_ms, next_ms);
 }
 
 /* --- open runs --- */

@@ -387,6 +387,8 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
         break;
     case CHANGE_CLOCK:
         s->clock_behind_ms = change->clock_behind_ms;
+        if (s->restored_ms != change->scheduled_ms)
+            s->walk.job = NULL; /* its rules have the old time */
         s->restored_ms = change->scheduled_ms;
         break;
     case CHANGE_NODE:
@@ -658,7 +660,7 @@ void scheduler_free(struct scheduler *s)
     buffer_deinit(&s->arena);
     if (s->zones != NULL)
         zone_table_free(s->zones);
-    free(s->walk.kept);
+    slot_walk_deinit(&s->walk.slots);
     free(s->slots);
     free(s);
 }

@@ -7,6 +7,7 @@
 #include "base/heap.h"
 #include "base/map.h"
 #include "schedule/calendar.h"
+#include "schedule/walk.h"
 #include "scheduler/scheduler.h"
 #include "state/level.h"
 #include "state/rows/alerts.h"
@@ -255,26 +256,12 @@ struct flight {
 };
 enum { FLIGHTS_MAX = 256 };
 
-enum { REFUSED_RANGES_MAX = 64 }; /* of one decision; further ones join the last, which then counts "at least" */
-
-/* The walk through a job's slots from its mark to now. A long one continues over several calls. */
+/* A long walk through a job's slots continues over several calls. */
 struct walk {
     struct job *job; /* NULL: no walk */
-    int64_t from_ms, now_ms, at_ms;
-    int64_t *kept; /* the newest slots that may run; a ring of kept_capacity */
-    uint32_t kept_count, kept_capacity, kept_first;
-    /* Slots that a pause or a calendar refuses. */
-    struct decided_range refused[REFUSED_RANGES_MAX];
-    uint32_t refused_count;
-    int64_t refused_ms, allowed_ms;        /* the newest of them, and the newest other one, that was seen */
-    struct decided_range expired, dropped; /* expired: before the catch-up window; dropped: by the policy */
-    struct decided_range restored;         /* dropped by a restore */
-    /* Earlier parts of these, where refused slots are in between. */
-    struct decided_range parts[REFUSED_RANGES_MAX];
-    uint32_t part_count;
-    /* After `dropped` has counted GAP_COUNT_MAX slots, the walk jumps: where counting ended, how far before the
-     * first slot that is not missed it continues (0: no jump), and where that was. */
-    int64_t counted_ms, reach_ms, landed_ms;
+    struct scheduler *s;
+    int64_t from_ms;
+    struct slot_walk slots;
 };
 
 /* holds.c: the nodes as the leader saw them last, as bits, and its scan of all jobs after they changed. */
