@@ -130,7 +130,7 @@ static enum status dispatch(struct apply *a, enum command_type type)
         return apply_handover(a);
 
     case COMMAND_DUE_REPORT:
-        break;
+        return apply_due_report(a);
 
     case COMMAND_INVENTORY:
         break;

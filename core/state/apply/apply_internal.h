@@ -377,6 +377,7 @@ must_use enum status apply_host_address(struct apply *a);
 must_use enum status apply_host_report(struct apply *a);
 must_use enum status apply_host_step(struct apply *a);
 must_use enum status apply_rollout_control(struct apply *a);
+must_use enum status apply_due_report(struct apply *a);
 must_use enum status apply_resource_put(struct apply *a);
 must_use enum status apply_resource_delete(struct apply *a);
 must_use enum status apply_follow(struct apply *a);

@@ -59,7 +59,8 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
                                .trigger = TRIGGER_BACKFILL,
                                .scheduled_ms = slot.scheduled_ms,
                                .extras = {.backfill = {command->id.bytes, sizeof command->id.bytes},
-                                          .no_dependents = backfill->no_dependents}};
+                                          .no_dependents = backfill->no_dependents,
+                                          .round_flags = backfill->with_done ? STEP_REPEATS_DONE : 0}};
         if ((slot.home != 0) != (spec->placement == PLACEMENT_ALL))
             return apply_refuse(a, STATUS_STALE); /* the placement has changed; no run has begun yet */
         run.pinned = slot.home != 0;

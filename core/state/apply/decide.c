@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state/apply/copies/copies.h"
 #include "state/apply/rounds/rounds_internal.h"
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
@@ -47,6 +48,8 @@ static enum status begin_slot(struct apply *a, const struct job_spec *spec, stru
     *ret_begun = is_done;
     if (status || is_done)
         return status;
+    if (a->is_level_3 && !run.pinned && job_shares_run_ids(spec, marks))
+        return due_run_begin(a, spec, marks, &run, slot->node == NODE_NONE ? NULL : &nodes[slot->node], ret_begun);
     if (run.pinned && slot->home != 0)
         memcpy(run.node, nodes[slot->home - 1].name, sizeof run.node);
     if (run.pinned && a->is_level_3)

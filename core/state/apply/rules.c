@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/apply/rounds/rounds_internal.h"
+#include "state/hosts/match.h"
 #include "state/rows/members.h"
 #include "state/rows/recall.h"
 
@@ -350,7 +351,8 @@ enum status settle_counts(struct apply *a, const struct job_spec *before, const 
     if (!have_rules(a, before, after))
         return STATUS_OK;
     enum status status = restart_counts(a, before, after);
-    if (!status && a->is_level_3 && before != NULL && before->rules.on_all_hosts && !after->rules.on_all_hosts)
+    if (!status && a->is_level_3 && before != NULL && job_tracks_hosts(&before->rules) &&
+        !job_tracks_hosts(&after->rules))
         status = host_health_forget(a, after->serial);
     /* Also when the job had disabled itself. */
     if (!status && before != NULL && before->rules.depends_count > 0 && (!after->enabled || !before->enabled))
@@ -368,8 +370,8 @@ enum status forget_rules(struct apply *a, const struct job_spec *spec)
     enum status status = forget_strikes(a, spec->serial);
     if (!status && a->is_level_3)
         status = forget_health(a, spec->serial);
-    if (!status && a->is_level_3 && spec->rules.on_all_hosts)
-        status = host_health_forget(a, spec->serial);
+    if (!status && a->is_level_3)
+        status = results_forget(a, spec->serial);
     if (!status && a->is_level_3)
         status = deleted_job_keep(a, spec);
     if (!status && a->is_level_3)

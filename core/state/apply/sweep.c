@@ -53,8 +53,7 @@ static enum status delete_execution(struct apply *a, const struct id *id, const 
 
 /* --- level 3: runs that stay at any age --- */
 
-/* Makes `next` name `previous`, so that the chain leads past a run that leaves. */
-static enum status relink(struct apply *a, const struct id *next, const struct id *previous)
+enum status relink_run(struct apply *a, const struct id *next, const struct id *previous)
 {
     struct execution_row ended;
     struct open_run open;
@@ -90,7 +89,7 @@ static enum status thin_out(struct apply *a, const struct id *id, const struct e
     a->result->sweep_examined += place.reads;
     if (place.is_found)
         *ret_leaves = place.newer >= kept && !place.is_newest_of_kind;
-    return *ret_leaves && has_older ? relink(a, &place.next, &execution->previous) : STATUS_OK;
+    return *ret_leaves && has_older ? relink_run(a, &place.next, &execution->previous) : STATUS_OK;
 }
 
 static uint32_t kept_per_job(const struct apply *a)

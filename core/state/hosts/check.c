@@ -1,7 +1,7 @@
 /* Whether a row about hosts is valid, and which other row it needs. */
 #include <string.h>
 
-#include "state/hosts/keys_internal.h"
+#include "state/results/rows_internal.h"
 
 static enum status expect(bool is_valid, struct error *err)
 {
@@ -16,9 +16,11 @@ static bool has_format(struct bytes row)
 static enum status check_fleet(struct bytes key, struct bytes row, struct error *err)
 {
     static const uint8_t sizes[FLEET_KIND_END] = {
-        [FLEET_CENSUS] = 1, [FLEET_KEY] = 33,    [FLEET_TOKEN] = 33,     [FLEET_CLUSTER_KEY] = 1,  [FLEET_JOB] = 9,
-        [FLEET_LANE] = 29,  [FLEET_VISIT] = 13,  [FLEET_SELECTING] = 25, [FLEET_WANTS_PLACE] = 25, [FLEET_DUE] = 17,
-        [FLEET_ROUND] = 17, [FLEET_SINGLE] = 21, [FLEET_HEALTH] = 13};
+        [FLEET_CENSUS] = 1,       [FLEET_KEY] = 33,     [FLEET_TOKEN] = 33,  [FLEET_CLUSTER_KEY] = 1,
+        [FLEET_JOB] = 9,          [FLEET_LANE] = 29,    [FLEET_VISIT] = 13,  [FLEET_SELECTING] = 25,
+        [FLEET_WANTS_PLACE] = 25, [FLEET_DUE] = 17,     [FLEET_ROUND] = 17,  [FLEET_SINGLE] = 21,
+        [FLEET_HEALTH] = 13,      [FLEET_LEDGER] = 13,  [FLEET_BEHIND] = 13, [FLEET_RECHECK] = 13,
+        [FLEET_BACKLOG] = 9,      [FLEET_DUE_RUN] = 25, [FLEET_LATE] = 25};
     const uint8_t kind = key.size > 0 ? *(const uint8_t *)key.data : 0;
     union {
         struct host_census census;
@@ -26,6 +28,8 @@ static enum status check_fleet(struct bytes key, struct bytes row, struct error 
         struct cluster_key_row key;
         struct fleet_job job;
         struct host_health health;
+        struct ledger ledger;
+        struct backlog backlog;
         uint32_t number;
     } read;
     if (kind == FLEET_ADDRESSES)
@@ -45,6 +49,12 @@ static enum status check_fleet(struct bytes key, struct bytes row, struct error 
         return fleet_job_decode(row, &read.job, err);
     case FLEET_HEALTH:
         return host_health_decode(row, &read.health, err);
+    case FLEET_LEDGER:
+        return ledger_decode(row, &read.ledger, err);
+    case FLEET_BACKLOG:
+        return backlog_decode(row, &read.backlog, err);
+    case FLEET_RECHECK:
+        return expect(row.size == RECHECK_ROW_SIZE && has_format(row), err);
     case FLEET_VISIT:
         return expect(row.size == VISIT_ROW_SIZE && has_format(row), err);
     default:
@@ -122,7 +132,7 @@ static bool index_needs(struct bytes key, struct bytes row, enum state_table *re
         *ret_key = host_key(load_le32((const uint8_t *)row.data + 1));
         return true;
     }
-    if (*at == FLEET_HEALTH) {
+    if (*at >= FLEET_HEALTH && *at <= FLEET_BACKLOG) {
         *ret_table = STATE_SCHED;
         ret_key->size = 0;
         key_add_bytes(ret_key, at + 1, SERIAL_KEY_SIZE);

@@ -22,9 +22,15 @@ enum fleet_kind {
     FLEET_ROUND,       /* run: its rollout has `all` */
     FLEET_SINGLE,      /* host, run: its rollout has this one host */
     FLEET_HEALTH,      /* job, host: struct host_health */
+    FLEET_LEDGER,      /* job, host: struct ledger. This one and the following: state/results */
+    FLEET_BEHIND,      /* job, host: it has announced further results; number row: 0 */
+    FLEET_RECHECK,     /* job, host: these rounds must follow the ledger */
+    FLEET_BACKLOG,     /* job: struct backlog */
+    FLEET_DUE_RUN,     /* job, run: its rollout has `has_copies`; number row: 0, as in the next one */
+    FLEET_LATE,        /* job, run: its rollout is late, and has not ended */
     FLEET_KIND_END
 };
-enum lane_entry { LANE_COMING, LANE_WAITING, LANE_ADMITTED, LANE_UNKNOWN };
+enum lane_entry { LANE_COMING, LANE_WAITING, LANE_ADMITTED, LANE_UNKNOWN, LANE_AWAITED };
 
 /* Table `rollouts`, key = execution id, u8 kind and the parts below. */
 enum rollout_part {

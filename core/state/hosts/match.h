@@ -21,6 +21,11 @@ static inline bool job_runs_on_hosts(const struct job_rules *rules)
 {
     return rules->hosts.size > 0;
 }
+/* The health of the job follows from the newest result on each host. */
+static inline bool job_tracks_hosts(const struct job_rules *rules)
+{
+    return rules->on_all_hosts || rules->is_autonomous;
+}
 /* The name, if `hosts` is one plain name; otherwise NULL. Borrowed. */
 const char *job_named_host(const struct job_rules *rules);
 

@@ -56,6 +56,16 @@ static const struct member_field rollout_fields[] = {
     INT(50, rollout_row, is_held),
     INT(51, rollout_row, scheduled_ms),
     INT(52, rollout_row, round_flags),
+    INT(53, rollout_row, tracks_hosts),
+    INT(54, rollout_row, skips_done),
+    INT(55, rollout_row, has_copies),
+    INT(56, rollout_row, assigns_none),
+    INT(57, rollout_row, is_late),
+    INT(58, rollout_row, unreported),
+    INT(59, rollout_row, delay_ms),
+    INT(60, rollout_row, correct_ms),
+    INT(61, rollout_row, is_autonomous),
+    INT(62, rollout_row, completed_ms),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {
@@ -89,7 +99,7 @@ unsigned host_run_status(const struct host_run *run)
 
 bool host_run_is_sent(const struct host_run *run)
 {
-    return run->phase >= HOST_ASSIGNED && run->phase <= HOST_UNKNOWN;
+    return run->phase >= HOST_ASSIGNED && run->phase <= HOST_UNKNOWN && !run->is_autonomous;
 }
 
 void host_run_encode(const struct host_run *run, struct buffer *out)
@@ -100,7 +110,7 @@ void host_run_encode(const struct host_run *run, struct buffer *out)
     put_u8(out, (uint8_t)run->reason);
     put_u8(out, (uint8_t)run->cancel);
     put_u8(out, (uint8_t)(run->is_movable | run->is_unanswered << 1 | run->is_admitted << 2 | run->has_begun << 3 |
-                          run->has_place << 4 | run->is_suspect << 5 | run->is_overdue << 6));
+                          run->has_place << 4 | run->is_suspect << 5 | run->is_overdue << 6 | run->is_autonomous << 7));
     put_u16(out, (uint16_t)run->attempt);
     put_u16(out, (uint16_t)run->failures);
     put_i64(out, run->started_ms);
@@ -121,7 +131,7 @@ void host_run_encode(const struct host_run *run, struct buffer *out)
 
 static void take_flags(struct reader *r, struct host_run *run)
 {
-    const uint8_t flags = take_enum(r, 128);
+    const uint8_t flags = take_u8(r);
     run->is_movable = flags & 1;
     run->is_unanswered = flags & 2;
     run->is_admitted = flags & 4;
@@ -129,6 +139,7 @@ static void take_flags(struct reader *r, struct host_run *run)
     run->has_place = flags & 16;
     run->is_suspect = flags & 32;
     run->is_overdue = flags & 64;
+    run->is_autonomous = flags & 128;
 }
 
 enum status host_run_decode(const struct id *execution, uint32_t host, struct bytes row, struct host_run *ret,
@@ -139,7 +150,7 @@ enum status host_run_decode(const struct id *execution, uint32_t host, struct by
     if (status)
         return status;
     struct host_run run = {.execution = *execution, .host = host};
-    run.phase = (enum host_phase)take_enum(&r, HOST_ENDED + 1);
+    run.phase = (enum host_phase)take_enum(&r, HOST_AWAITED + 1);
     run.outcome = (enum run_status)take_enum(&r, RUN_STATUS_COUNT);
     run.reason = (enum reason)take_enum(&r, REASON_COUNT);
     run.cancel = (enum reason)take_enum(&r, REASON_COUNT);

@@ -21,6 +21,7 @@ enum host_phase {
     HOST_RUNNING,
     HOST_UNKNOWN, /* the host was lost with `attempt`; a report on it still counts */
     HOST_ENDED,
+    HOST_AWAITED, /* the agent decides it, and has not reported it */
 };
 
 /* Table `host_runs`, key = execution id, serial of the host. It describes the newest attempt. */
@@ -46,6 +47,7 @@ struct host_run {
     struct id incarnation;   /* of the host, when the attempt was assigned */
     bool is_movable;         /* it needs a lease */
     bool is_unanswered;      /* it has ended as lost without a report, and a late one corrects it */
+    bool is_autonomous;      /* the agent decides it: AWAITED, RUNNING or ENDED. No node sends it, but its `cancel` */
     /* Of an old round: only `outcome`, `reason` and `group` are kept. */
     bool is_packed;
     /* For apply: */
@@ -57,7 +59,7 @@ struct host_run {
     bool is_overdue;  /* its timeout has passed once */
 };
 unsigned host_run_status(const struct host_run *run);
-bool host_run_is_sent(const struct host_run *run); /* ASSIGNED, RUNNING or UNKNOWN: the agent may have the attempt */
+bool host_run_is_sent(const struct host_run *run); /* the agent may have an attempt that a node assigned */
 void host_run_encode(const struct host_run *run, struct buffer *out);
 must_use enum status host_run_decode(const struct id *execution, uint32_t host, struct bytes row, struct host_run *ret,
                                      struct error *err);
@@ -108,6 +110,16 @@ struct rollout_row {
     int64_t packing, kept_rows, kept_bytes; /* enum rollout_packing; what it has left so far */
     int64_t is_deleted, has_failed;         /* has_failed: the ordinary run ended without a success */
     int64_t scheduled_ms, round_flags;      /* of the ordinary run, once it has begun */
+    int64_t tracks_hosts;                   /* the job had `all` or was autonomous: its hosts have a health */
+    int64_t skips_done;                     /* a backfill that leaves out what a host has reported as a success */
+    int64_t has_copies;                     /* agents may report it: its id is a due_run_id */
+    int64_t is_autonomous;                  /* has_copies, and the job was autonomous */
+    int64_t assigns_none;                   /* a report has created it, and the leader would not have */
+    int64_t is_late;                        /* it has a part of a backlog */
+    int64_t unreported;                     /* host runs that have ended as `not_reported` */
+    int64_t delay_ms;                       /* by how much the latest result was late */
+    int64_t completed_ms;                   /* of the last result that an agent has reported; 0: none */
+    int64_t correct_ms;                     /* a stamp: when the ended run follows its host runs; 0: it does */
     struct id failed_of;   /* it goes only to the hosts that failed in this run, or that its stop left out */
     struct id suspects_of; /* the hosts that failed in this run go first */
 };

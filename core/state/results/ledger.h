@@ -14,7 +14,6 @@ struct result_range {
     enum reason reason;
 };
 struct ledger {
-    int64_t behind_ms; /* a stamp: the newest report announced further ones; 0: it did not */
     uint32_t count;
     struct result_range ranges[LEDGER_RANGES_MAX + 1]; /* ascending, without overlaps */
 };
@@ -24,6 +23,8 @@ must_use enum status state_get_ledger(struct state_view *view, uint64_t job, uin
                                       struct error *err);
 /* The range with after_ms < due_ms <= last_ms; NULL: the host has not reported on that time. Borrowed. */
 const struct result_range *ledger_find(const struct ledger *ledger, int64_t due_ms);
+/* PENDING: the range does not say, or is NULL. */
+enum run_status result_range_outcome(const struct result_range *range, int64_t due_ms);
 int64_t ledger_last_ms(const struct ledger *ledger); /* the newest due time that is reported; 0: none */
 
 /* Adds what is new in `range`. False: nothing is. */

@@ -2,6 +2,7 @@
 #ifndef CHRONOS_STATE_RESULTS_REPORT_H
 #define CHRONOS_STATE_RESULTS_REPORT_H
 
+#include "base/codec.h"
 #include "state/command.h"
 
 /* The id of the run of this due time, on the leader and on each agent. Its time is the due time. */
@@ -25,15 +26,23 @@ struct due_report {
     /* ENDED, RANGE: the due time that the copy decided before `due_ms`, or its `start_after`. The state merges results
      * only if they join without a gap. 0: not known. */
     int64_t after_ms;
-    int64_t last_ms, count; /* RANGE */
-    bool is_catchup;        /* the missed-run policy started it */
-    bool has_more;          /* ENDED, RANGE: the agent holds a further result of this job that it has not sent yet */
-    bool has_output;        /* the proposing node stores or streams the whole output */
+    int64_t last_ms, count;  /* RANGE */
+    int64_t failed, skipped; /* RANGE with the outcome PENDING, which means mixed results: parts of `count` */
+    bool is_catchup;         /* the missed-run policy started it */
+    bool has_more;           /* ENDED, RANGE: the agent holds a further result of this job that it has not sent yet */
+    bool has_output;         /* the proposing node stores or streams the whole output */
     /* As for an assigned attempt, with attempts from 1; `execution`, `kind` and `session` are not used. A range has
      * only `outcome`, which may be SKIPPED, and `reason`. An attempt that a reboot has cut is LOST. */
     struct run_report report;
 };
-enum { DUE_REPORTS_MAX = 128 }; /* in one command; each may create a run */
+enum {
+    DUE_REPORTS_MAX = 128,             /* in one command; each may create a run */
+    REPORT_AHEAD_MAX_MS = 3600 * 1000, /* of a due time, before the leader's clock */
+    /* How long a round waits for a report: */
+    REPORT_WAIT_MS = 3600 * 1000,  /* at most, unless the host has reported the start */
+    REPORT_SLACK_MS = 30 * 1000,   /* for a lost host: beyond the next due time */
+    REPORT_RETURN_MS = 120 * 1000, /* at least, after an outage of the cluster */
+};
 
 /* False: it has impossible values, and the encoder leaves it out. */
 bool due_report_is_possible(const struct due_report *item);

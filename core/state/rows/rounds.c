@@ -18,7 +18,7 @@ static const struct member_field step_fields[] = {
     INT(10, step_row, end.status),  INT(11, step_row, end.reason), INT(12, step_row, end.is_planned),
     INT(13, step_row, end.culprit), INT(14, step_row, end.cause),  INT(15, step_row, run_ms),
     INT(16, step_row, attempts),    ID(17, step_row, execution),   STRING(18, step_row, error),
-    STRING(19, step_row, nodes),
+    STRING(19, step_row, nodes),    INT(20, step_row, delay_ms),
 };
 static const struct member_field health_fields[] = {
     INT(1, health_row, troubles),

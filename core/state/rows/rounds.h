@@ -30,6 +30,8 @@ enum {
     STEP_IS_TRIGGERED = 64,   /* the scheduled time is that of a person's trigger */
     STEP_IS_ALONE = 128,      /* it starts no dependents */
     STEP_IS_COLLECTED = 256,  /* a join whose parents ended in several rounds */
+    STEP_IS_LATE = 512,       /* a part of a backlog, which counts for the job's health as a whole */
+    STEP_REPEATS_DONE = 1024, /* of a backfill with `include_done` */
 };
 
 struct round_row {
@@ -53,6 +55,7 @@ struct step_row {
     int64_t cursor;     /* serial of the parent up to which all have ended as asked */
     int64_t results;    /* how often it has had a result */
     int64_t followed;   /* serial of the dependent up to which all have got the newest result */
+    int64_t delay_ms;   /* by how much a host reported the result late */
     /* The result so far, and the run that stands for it: */
     struct step_end end;
     int64_t run_ms, attempts;

@@ -1,7 +1,7 @@
 /* What becomes of a host run, by the present state of its host, its rollout and its timer. */
 #include <stdio.h>
 
-#include "state/apply/hosts/hosts_internal.h"
+#include "state/apply/results/results_internal.h"
 
 static void set_phase(struct host_run *run, enum host_phase phase, enum reason reason, int64_t timer_ms)
 {
@@ -220,9 +220,15 @@ enum status host_run_revisit(struct rollout *r, uint32_t serial, bool is_its_tur
     if (before.phase == HOST_ENDED)
         return STATUS_OK;
     status = load_host(r->a, serial, &host);
-    if (!or_absent(status))
-        status = host_run_follow(r, ret, status ? NULL : &host, is_its_turn);
+    const struct host_row *found = status ? NULL : &host;
+    enum awaiting awaiting = AWAITING_NOT;
+    status = or_absent(status);
+    if (!status && r->row.has_copies)
+        status = host_run_await(r, ret, found, &awaiting);
+    if (!status && awaiting == AWAITING_NOT)
+        status = host_run_follow(r, ret, found, is_its_turn);
     const bool is_same = ret->phase == before.phase && ret->reason == before.reason && ret->cancel == before.cancel &&
-                         ret->timer_ms == before.timer_ms && ret->is_suspect == before.is_suspect;
+                         ret->timer_ms == before.timer_ms && ret->is_suspect == before.is_suspect &&
+                         ret->is_overdue == before.is_overdue;
     return status || is_same ? status : write_host_run(r, &before, ret);
 }

@@ -1,11 +1,10 @@
-/* The newest result of a job with `all` on each of its hosts. The job's health follows from these rows. */
-#include "state/apply/hosts/hosts_internal.h"
+/* The newest result of a job with `all`, or of an autonomous one, on each of its hosts. The job's health follows from
+ * these rows. */
+#include "state/apply/results/results_internal.h"
 
 static struct fleet_key health_key(uint64_t job, uint32_t host)
 {
-    struct fleet_key key = fleet_key_of(FLEET_HEALTH, 0, job, NULL);
-    key_add_number(&key, host, 4);
-    return key;
+    return job_host_key(FLEET_HEALTH, job, host);
 }
 
 enum status host_health_forget(struct apply *a, uint64_t job)
@@ -16,7 +15,7 @@ enum status host_health_forget(struct apply *a, uint64_t job)
 
 /* --- results --- */
 
-/* NOT_FOUND: the job is deleted, or has no `all` any more. */
+/* NOT_FOUND: the job is deleted, or does not track its hosts any more. */
 static enum status load_or_begin(struct apply *a, uint64_t job, struct fleet_key key, struct host_health *ret)
 {
     struct job_spec spec;
@@ -26,7 +25,7 @@ static enum status load_or_begin(struct apply *a, uint64_t job, struct fleet_key
     if (status != STATUS_NOT_FOUND)
         return status ? status : host_health_decode(row, ret, a->err);
     status = glance_spec(a, job, &spec);
-    return status || spec.rules.on_all_hosts ? status : STATUS_NOT_FOUND;
+    return status || job_tracks_hosts(&spec.rules) ? status : STATUS_NOT_FOUND;
 }
 
 /* A time in the future is from a clock that was ahead, and hides nothing. */
@@ -36,6 +35,11 @@ static void take_result(struct host_health *health, const struct host_result *re
         health->missed_ms = 0;
     if (result->due_ms < health->ran_ms && health->ran_ms <= wall_ms)
         return;
+    if (result->status == RUN_CANCELLED) { /* by plan */
+        if (health->missed_for == REASON_NOT_REPORTED && health->missed_ms <= result->due_ms)
+            health->missed_ms = 0;
+        return;
+    }
     if (result->status != RUN_SKIPPED) {
         health->status = result->status;
         health->ran_ms = result->due_ms;
@@ -63,10 +67,28 @@ enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const
     return put_new_row(a, STATE_FLEET, key);
 }
 
+static bool agent_has_missed(enum reason reason)
+{
+    return reason == REASON_MISSED || reason == REASON_CATCHUP_WINDOW || reason == REASON_CATCHUP_LIMIT ||
+           reason == REASON_QUEUE_FULL || reason == REASON_CAPACITY || reason == REASON_EXECUTOR_FAILED ||
+           reason == REASON_HOST_PAUSED;
+}
+
+enum status host_health_report(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result)
+{
+    struct host_result noted = *result;
+    if (noted.status == RUN_SKIPPED && !agent_has_missed(noted.reason))
+        noted.status = RUN_CANCELLED;
+    return host_health_note(a, job, host, &noted);
+}
+
 bool host_run_is_missed(const struct host_run *run, const struct host_row *host)
 {
+    if (run->outcome == RUN_SKIPPED && run->reason == REASON_NOT_REPORTED)
+        return !host->is_ephemeral && !host->is_draining;
     return run->outcome == RUN_SKIPPED &&
-           ((run->reason == REASON_HOST_ABSENT && !host->is_ephemeral) || run->reason == REASON_HOST_PAUSED ||
+           ((run->is_autonomous && agent_has_missed(run->reason)) ||
+            (run->reason == REASON_HOST_ABSENT && !host->is_ephemeral) || run->reason == REASON_HOST_PAUSED ||
             run->reason == REASON_HOST_LOST || run->reason == REASON_ROLLOUT);
 }
 
@@ -75,7 +97,8 @@ enum status host_health_follow(struct rollout *r, const struct host_run *run)
 {
     const struct host_result result = {r->row.scheduled_ms, host_run_status(run), run->reason};
     struct host_row host;
-    if (!r->row.is_all || run->reason == REASON_RESTORED || (r->row.round_flags & STEP_IS_OLD_VERSION) != 0 ||
+    if (!(r->row.is_all || r->row.tracks_hosts) || run->reason == REASON_RESTORED ||
+        (r->row.round_flags & STEP_IS_OLD_VERSION) != 0 ||
         ((r->row.round_flags & ROUND_IS_OLD) != 0 && result.status != RUN_SUCCESS))
         return STATUS_OK;
     if (result.status == RUN_SKIPPED) {
@@ -111,6 +134,10 @@ static bool scan_row(void *arg, struct bytes key, struct bytes row)
     s->troubles.has_hosts = true;
     s->troubles.has_failure |= has_failed;
     s->troubles.has_failure_then |= has_failed && health.ran_ms == s->due_ms;
+    if (health.ran_ms > s->troubles.ran_ms || (health.ran_ms == s->troubles.ran_ms && has_failed)) {
+        s->troubles.ran_ms = health.ran_ms;
+        s->troubles.ran_as = health.status == HOST_STATUS_UNKNOWN ? RUN_LOST : (enum run_status)health.status;
+    }
     if (has_missed && health.missed_ms > s->troubles.missed_ms) {
         s->troubles.missed_ms = health.missed_ms;
         s->troubles.missed_for = health.missed_for;
@@ -139,20 +166,33 @@ enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_ms, struc
     return status;
 }
 
-enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms)
+/* NOT_FOUND: the host is removed, or has the job no longer. */
+static enum status find_member(struct apply *a, const struct job_spec *spec, uint32_t serial)
 {
     struct state_view view = apply_view(a);
+    struct host_row host;
+    struct copy_row copy;
+    enum status status = state_get_host(&view, serial, &host, a->err);
+    if (status || !host_matches(&host, spec))
+        return status ? status : STATUS_NOT_FOUND;
+    if (spec->rules.cron_entry.size == 0)
+        return STATUS_OK;
+    status = state_get_copy(&view, &spec->id, serial, &copy, a->err);
+    return status || (copy.stage != COPY_DROPPED && copy.stage != COPY_STOOD_DOWN) ? status : STATUS_NOT_FOUND;
+}
+
+enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms)
+{
     struct scan s = {.due_ms = due_ms, .lists_doubtful = true};
     struct job_spec spec;
-    struct host_row host;
     uint32_t last = 0;
     enum status status = load_spec(a, job, &spec);
     for (bool has_more = true; has_more && !status; has_more = s.doubtful_count == HOST_BATCH_MAX) {
         status = scan_from(a, job, last + 1, &s);
         for (uint32_t i = 0; i < s.doubtful_count && !status; i++) {
             last = s.doubtful[i];
-            status = state_get_host(&view, last, &host, a->err);
-            if (status == STATUS_NOT_FOUND || (!status && !host_matches(&host, &spec)))
+            status = find_member(a, &spec, last);
+            if (status == STATUS_NOT_FOUND)
                 status = drop_row(a, STATE_FLEET, health_key(job, last));
         }
     }

@@ -25,6 +25,14 @@ enum status need_host_run(struct rollout *r, uint32_t host, struct host_run *ret
     return status == STATUS_NOT_FOUND ? apply_missing(r->a, STATE_HOST_RUNS, FLEET_BYTES(key)) : status;
 }
 
+void host_run_name_again(struct rollout *r, struct host_run *run)
+{
+    struct host_row host;
+    struct error ignored; /* readers show the serial instead */
+    if (run->is_packed && state_get_host(&r->view, run->host, &host, &ignored) == STATUS_OK)
+        memcpy(run->name, host.name, sizeof run->name);
+}
+
 /* The entries of a host run in the indexes; -1: none. */
 struct entries {
     int64_t lane, timer, ready;
@@ -36,6 +44,7 @@ static struct entries entries_of(const struct host_run *run)
     if (run == NULL || run->phase == HOST_ENDED)
         return (struct entries){-1, -1, -1, run != NULL ? run->group : 0};
     return (struct entries){.lane = run->phase == HOST_UNKNOWN   ? LANE_UNKNOWN
+                                    : run->phase == HOST_AWAITED ? LANE_AWAITED
                                     : run->is_admitted           ? LANE_ADMITTED
                                     : run->phase == HOST_WAITING ? LANE_WAITING
                                                                  : LANE_COMING,
@@ -52,6 +61,7 @@ static void count(struct rollout *r, const struct host_run *run, int64_t step)
     r->row.counts[status] += step;
     r->row.begun += run->has_begun && status != RUN_SKIPPED && status != RUN_CANCELLED ? step : 0;
     r->row.suspects += run->is_suspect && is_open && run->phase != HOST_ABSENT && run->phase != HOST_UNKNOWN ? step : 0;
+    r->row.unreported += !is_open && run->reason == REASON_NOT_REPORTED ? step : 0;
     r->job.places += is_open && run->has_place ? step : 0;
     r->job.open_runs += is_open ? step : 0;
 }
@@ -85,7 +95,9 @@ static enum status write_entries(struct rollout *r, uint32_t host, struct entrie
     status = to.lane >= 0 ? put_number(r->a, STATE_FLEET, lane, (uint32_t)to.lane) : drop_row(r->a, STATE_FLEET, lane);
     if (!status && to.lane == LANE_WAITING && r->plan.concurrency == CONCURRENCY_REPLACE)
         return ask_for_visit(r->a, host, (uint64_t)r->row.serial); /* the older runs learn that they are replaced */
-    return status || from.lane < 0 || to.lane > LANE_COMING ? status : lane_wake(r, host);
+    const bool frees =
+        from.lane >= 0 && from.lane != LANE_AWAITED && (to.lane <= LANE_COMING || to.lane == LANE_AWAITED);
+    return status || !frees ? status : lane_wake(r, host);
 }
 
 static enum status publish(struct rollout *r, const struct host_run *before, const struct host_run *after)
@@ -93,8 +105,9 @@ static enum status publish(struct rollout *r, const struct host_run *before, con
     const struct host_run *run = after != NULL ? after : before;
     const enum host_phase phase = after != NULL ? after->phase : HOST_ENDED;
     const bool is_same = before != NULL && before->phase == phase && before->cancel == run->cancel;
-    const bool is_cancelled = before != NULL && before->cancel != run->cancel;
-    if (phase < HOST_ASSIGNED || (phase == HOST_RUNNING && !is_cancelled) || (is_same && phase != HOST_ENDED))
+    const bool is_cancelled = (before != NULL ? before->cancel : REASON_NONE) != run->cancel;
+    if (phase < HOST_ASSIGNED || phase == HOST_AWAITED || (phase == HOST_RUNNING && !is_cancelled) ||
+        (is_same && phase != HOST_ENDED))
         return STATUS_OK;
     (void)apply_new_row(r->a); /* the change has no row */
     struct state_change *change = publish_row(r->a, CHANGE_HOST_RUN, (uint64_t)r->row.serial);
@@ -135,6 +148,6 @@ enum status write_host_run(struct rollout *r, const struct host_run *before, con
     if (host_status_is_failure(host_run_status(after)))
         rollout_judge_failures(r);
     host_run_encode(after, apply_new_row(r->a));
-    status = put_new_row(r->a, STATE_HOST_RUNS, host_run_key(&r->id, host));
+    status = after->is_packed ? STATUS_OK : put_new_row(r->a, STATE_HOST_RUNS, host_run_key(&r->id, host));
     return status ? status : host_health_follow(r, after);
 }

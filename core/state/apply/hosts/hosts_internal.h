@@ -56,6 +56,8 @@ must_use enum status save_census(struct apply *a, const struct host_census *cens
 /* The open host runs of the host are looked at again; `job` 0: of all jobs. */
 must_use enum status ask_for_visit(struct apply *a, uint32_t host, uint64_t job);
 
+must_use enum status ask_for_census_step(struct apply *a);
+
 /* --- hosts.c --- */
 
 /* Borrows from state->host_row until the next one is loaded. NOT_FOUND. */
@@ -81,6 +83,8 @@ int64_t rollout_open_count(const struct rollout_row *row); /* with the unknown o
 bool rollout_is_gated(const struct rollout *r);            /* its hosts start from the queue, once all are known */
 bool rollout_may_start(const struct rollout *r, enum ready_class class);
 void rollout_judge_failures(struct rollout *r); /* stops it if too many hosts have failed */
+/* Before a host run takes a result of its agent. `is_late`: it is a part of a backlog. */
+void rollout_note_report(struct rollout *r, bool is_late, int64_t completed_ms);
 must_use enum status rollout_may_select(struct rollout *r, bool *ret);
 
 /* --- host_run.c --- */
@@ -88,6 +92,7 @@ must_use enum status rollout_may_select(struct rollout *r, bool *ret);
 /* `before` NULL: a new one; `after` NULL: it is deleted. Keeps indexes and counts. */
 must_use enum status write_host_run(struct rollout *r, const struct host_run *before, const struct host_run *after);
 must_use enum status need_host_run(struct rollout *r, uint32_t host, struct host_run *ret);
+void host_run_name_again(struct rollout *r, struct host_run *run); /* a packed one has lost its name */
 enum ready_class ready_class_of(const struct host_run *run);
 void host_run_end(const struct rollout *r, struct host_run *run, enum run_status status, enum reason reason);
 
@@ -134,6 +139,8 @@ struct host_result {
 /* The host had this result for this due time of the job. Results may come in any order. The job's health follows with
  * its next count_job_result. */
 must_use enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result);
+/* The same for what an agent reports: also a due time that it has left out by plan. */
+must_use enum status host_health_report(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result);
 must_use enum status host_health_follow(struct rollout *r, const struct host_run *run); /* notes its result, if any */
 /* Forgets the hosts that are removed or no longer match. Those with a success since `due_ms` are not looked at. */
 must_use enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms);
@@ -154,11 +161,14 @@ struct shown_texts {
 };
 must_use enum status rollout_show(struct rollout *r, struct open_run *run, struct shown_texts *texts);
 must_use enum status rollout_keep_attempt(struct rollout *r, const struct host_run *run); /* another one follows */
+must_use enum status rollout_correct(struct rollout *r);                                  /* if `correct_ms` has come */
 
 /* --- pack.c --- */
 
 must_use enum status rollout_retire(struct rollout *r); /* it has ended: an older round is packed */
 must_use enum status rollout_pack(struct rollout *r);
+/* A packed host run gets this end, or leaves its range if it is not `is_packed`. */
+must_use enum status rollout_repack(struct rollout *r, const struct host_run *run);
 must_use enum status rollout_delete(struct rollout *r); /* a part of its rows; do not close it afterwards */
 
 #endif

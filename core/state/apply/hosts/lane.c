@@ -19,6 +19,8 @@ static bool count_entry(void *arg, struct bytes key, struct bytes row)
     const int order = memcmp((const uint8_t *)key.data + c->front.size, c->r->id.bytes, ID_SIZE);
     const uint8_t entry = ((const uint8_t *)row.data)[1] & LANE_UNKNOWN;
     c->reads++;
+    if (((const uint8_t *)row.data)[1] == LANE_AWAITED)
+        return true; /* its agent applies the policy */
     if (order != 0 && entry == LANE_ADMITTED && id_is_zero(&c->holder))
         memcpy(c->holder.bytes, (const uint8_t *)key.data + c->front.size, ID_SIZE);
     c->entries[entry] += order < 0 || (order > 0 && entry >= LANE_ADMITTED);

@@ -1,5 +1,5 @@
 /* Old rounds shrink to ranges of hosts and a few outputs, and go with their run. All in steps. */
-#include "state/apply/hosts/hosts_internal.h"
+#include "state/apply/results/results_internal.h"
 
 static enum status ask_for_packing(struct rollout *r, const struct id *execution)
 {
@@ -17,7 +17,8 @@ static enum status ask_for_packing(struct rollout *r, const struct id *execution
 enum status rollout_retire(struct rollout *r)
 {
     struct fleet_job *job = &r->job;
-    const bool may_be_corrected = r->row.is_all && r->row.counts[RUN_LOST] > 0; /* that needs the names in its plan */
+    const bool may_be_corrected =
+        r->row.is_all && r->row.counts[RUN_LOST] + r->row.unreported > 0; /* that needs the names in its plan */
     enum status status = rollout_open_count(&r->row) == 0 && !may_be_corrected
                              ? drop_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_PLAN, 0))
                              : STATUS_OK;
@@ -26,9 +27,18 @@ enum status rollout_retire(struct rollout *r)
     if (r->row.stop == REASON_NONE && r->row.counts[RUN_SUCCESS] > 0 &&
         id_compare(&job->stopped, &r->row.suspects_of) == 0)
         job->stopped = (struct id){{0}};
-    const struct id oldest = job->newest[ROLLOUT_ROUNDS_KEPT - 1];
-    memmove(&job->newest[1], &job->newest[0], sizeof job->newest - sizeof job->newest[0]);
-    job->newest[0] = r->id;
+    struct id oldest = r->id; /* reported rounds end in any order */
+    for (int i = 0; i < ROLLOUT_ROUNDS_KEPT; i++) {
+        const struct id kept = job->newest[i];
+        if (r->row.has_copies && id_compare(&kept, &oldest) > 0)
+            continue;
+        job->newest[i] = oldest;
+        oldest = kept;
+    }
+    if (id_compare(&oldest, &r->id) == 0) {
+        r->row.packing = PACKING_HOSTS;
+        return STATUS_OK;
+    }
     return id_is_zero(&oldest) ? STATUS_OK : ask_for_packing(r, &oldest);
 }
 
@@ -85,6 +95,52 @@ static enum status pack_hosts(struct rollout *r)
     return status || p.count == 0 ? status : put_new_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_PACKED, last));
 }
 
+/* `*last` waits, because the next range may continue it. */
+static void append_range(struct buffer *out, struct packed_range *last, struct packed_range next)
+{
+    if (last->count > 0 && last->first + last->count == next.first && last->outcome == next.outcome &&
+        last->reason == next.reason && last->group == next.group) {
+        last->count = (uint16_t)(last->count + next.count);
+    } else if (next.count > 0) {
+        if (last->count > 0)
+            put_packed_range(out, last);
+        *last = next;
+    }
+}
+
+enum status rollout_repack(struct rollout *r, const struct host_run *run)
+{
+    const struct fleet_key from = part_key(&r->id, PART_PACKED, run->host);
+    struct packed_range last = {.count = 0};
+    struct found_row found;
+    struct bytes row;
+    enum status status = fleet_seek(&r->view, STATE_ROLLOUTS, &from, ID_SIZE + 1, false, &found, r->a->err);
+    if (!status)
+        status = apply_get(r->a, STATE_ROLLOUTS, FLEET_BYTES(found.key), &row);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_missing(r->a, STATE_ROLLOUTS, FLEET_BYTES(from)) : status;
+    struct reader ranges = reader_of(row.data, row.size);
+    struct buffer *out = apply_new_row(r->a);
+    put_u8(out, take_u8(&ranges));
+    while (!ranges.failed && ranges.at < ranges.end) {
+        struct packed_range range = take_packed_range(&ranges), front = range;
+        if (run->host - range.first < range.count) {
+            front.count = (uint16_t)(run->host - range.first);
+            append_range(out, &last, front);
+            append_range(
+                out, &last,
+                (struct packed_range){run->host, run->is_packed, (uint8_t)run->outcome, (uint8_t)run->reason, 0});
+            range.count = (uint16_t)(range.count - front.count - 1);
+            range.first = run->host + 1;
+        }
+        append_range(out, &last, range);
+    }
+    if (last.count == 0)
+        return drop_row(r->a, STATE_ROLLOUTS, found.key);
+    put_packed_range(out, &last);
+    return put_new_row(r->a, STATE_ROLLOUTS, found.key);
+}
+
 /* Deletes as many rows in [from, to) as the budget allows; if some budget is left, none of them is. */
 static enum status delete_rows(struct rollout *r, enum state_table table, struct fleet_key from, struct fleet_key to)
 {
@@ -122,7 +178,10 @@ enum status rollout_pack(struct rollout *r)
     enum status status = r->row.packing == PACKING_HOSTS ? pack_hosts(r) : STATUS_OK;
     if (status || r->row.packing != PACKING_GROUPS)
         return status;
-    status = delete_rows(r, STATE_ROLLOUTS, part_key(&r->id, PART_PLAN, 0), part_key(&r->id, PART_COUNT, 0));
+    status = drop_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_PLAN, 0));
+    if (!status)
+        status = delete_rows(r, STATE_ROLLOUTS, part_key(&r->id, r->row.has_copies ? PART_TIMER : PART_RUN, 0),
+                             part_key(&r->id, PART_COUNT, 0));
     while (!status && r->budget > 0 && r->row.cursor < r->row.groups)
         status = thin_group(r, (uint32_t)++r->row.cursor);
     if (r->budget > 0)
@@ -164,6 +223,9 @@ enum status rollout_expire(struct apply *a, const struct id *execution, bool *re
         return or_absent(status);
     *ret_has_failed |= r.row.has_failed != 0;
     r.row.is_deleted = 1;
+    r.row.correct_ms = 0;
     r.budget = STEP_BUDGET;
+    if (r.row.has_copies && (status = backlog_note_expiry(a, (uint64_t)r.row.serial, r.row.scheduled_ms)) != STATUS_OK)
+        return status;
     return r.row.is_all || rollout_open_count(&r.row) > 0 ? rollout_flush(&r) : rollout_delete(&r);
 }

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "state/apply/hosts/hosts_internal.h"
+#include "state/apply/results/results_internal.h"
 
 void host_names_add(struct host_names *names, const char *name)
 {
@@ -38,10 +38,11 @@ enum status rollout_show(struct rollout *r, struct open_run *run, struct shown_t
     }
     enum status status = r->row.host != 0 ? need_host_run(r, (uint32_t)r->row.host, one) : STATUS_OK;
     run->extras.host = texts_one(one->name);
-    run->phase = host_run_is_sent(one) && one->started_ms != 0 ? PHASE_RUNNING : PHASE_ASSIGNED;
+    const bool is_under_way = host_run_is_sent(one) || one->phase == HOST_RUNNING;
+    run->phase = is_under_way && one->started_ms != 0 ? PHASE_RUNNING : PHASE_ASSIGNED;
     run->reason = one->reason;
     run->attempt = one->attempt;
-    run->attempt_started_ms = host_run_is_sent(one) ? one->started_ms : 0;
+    run->attempt_started_ms = is_under_way ? one->started_ms : 0;
     run->next_attempt_ms = one->reason == REASON_RETRY ? one->timer_ms : 0;
     return status;
 }
@@ -190,6 +191,10 @@ static bool add_missed(void *arg, const struct host_run *run)
             m->strangers[i] = NULL; /* it was removed during the round */
     if (run->outcome != RUN_SKIPPED)
         return true;
+    if (m->names.is_full && run->reason == REASON_NOT_REPORTED) { /* each late report counts them again */
+        m->count++;
+        return true;
+    }
     const enum status status = state_get_host(&m->r->view, run->host, &host, m->r->a->err);
     m->status = or_absent(status);
     if (!status && (is_replay || host_run_is_missed(run, &host))) {
@@ -228,8 +233,10 @@ static enum status name_missed(struct rollout *r, struct ending *e)
 
 static enum status end_of_round(struct rollout *r, const struct open_run *run, struct ending *e)
 {
+    if (r->row.completed_ms != 0 && (r->row.delay_ms > 0 || r->row.has_ended))
+        e->end.completed_ms = r->row.completed_ms;
     if (run->started_ms != 0)
-        e->end.duration_ms = r->a->wall_ms > run->started_ms ? r->a->wall_ms - run->started_ms : 0;
+        e->end.duration_ms = e->end.completed_ms > run->started_ms ? e->end.completed_ms - run->started_ms : 0;
     if (rollout_failed(&r->row) > 0)
         return end_with_failure(r, e);
     end_without_failure(&r->row, &e->end);
@@ -296,7 +303,7 @@ static enum status end_run(struct rollout *r, struct open_run *run)
     struct job_marks marks;
     struct ending e = {.error = ""};
     enum status status = STATUS_OK;
-    if (r->row.counts[HOST_STATUS_UNKNOWN] + r->row.counts[RUN_LOST] > 0) {
+    if (r->row.counts[HOST_STATUS_UNKNOWN] + r->row.counts[RUN_LOST] > 0 || r->row.has_copies) {
         open_run_encode(run, apply_new_row(a));
         status = put_new_row(a, STATE_ROLLOUTS, part_key(&r->id, PART_RUN, 0));
     }
@@ -305,18 +312,29 @@ static enum status end_run(struct rollout *r, struct open_run *run)
     if (!status)
         status = find_end(r, run, &e);
     r->row.has_failed = e.end.status != RUN_SUCCESS;
+    run->extras.round_flags |= (r->row.is_late ? STEP_IS_LATE : 0) | (r->row.delay_ms > 0 ? ROUND_WAITS : 0);
+    if (!status && r->row.is_late) {
+        struct job_result result = result_of(run, &e.end);
+        result.error = run_error(run, &e.end);
+        status = backlog_add(a, run->serial, &result, 0, 0);
+    }
     if (!status)
         status = rollout_retire(r);
     if (!status)
         status = rollout_flush(r);
-    if (!status && r->row.is_all)
+    if (!status && (r->row.is_all || r->row.tracks_hosts))
         status = host_health_prune(a, run->serial, run->scheduled_ms);
     if (!status)
         status = need_marks(a, run->serial, &marks);
     const uint64_t serial = run->serial;
     if (!status)
         status = finish_run(a, run, true, &marks, &e.end);
-    return status ? status : save_marks(a, serial, &marks);
+    if (!status)
+        status = save_marks(a, serial, &marks);
+    if (status || !r->row.has_copies)
+        return status;
+    status = due_run_note_delay(r);
+    return status ? status : backlog_settle(a, serial);
 }
 
 /* --- late results --- */
@@ -353,6 +371,10 @@ static enum status correct_run(struct rollout *r)
         status = find_end(r, &run, &e);
     if (!status)
         status = rewrite_execution(a, &run, &e.end, &has_failed);
+    if (!status && r->row.has_copies && e.end.status != RUN_SKIPPED) {
+        const struct job_result result = result_of(&run, &e.end);
+        status = due_run_repair(r, &result);
+    }
     return status || !has_failed || e.end.status != RUN_SUCCESS ? or_absent(status) : heal(a, &run, &e.end);
 }
 
@@ -376,11 +398,35 @@ static enum status update_run(struct rollout *r, struct open_run *run)
                                                                                               : save_open(r->a, run);
 }
 
+/* Many hosts can correct one round, so a step does that for all. While some are missing, it waits for them a little:
+ * the first correction decides about the dependents. */
+static bool defers_correction(struct rollout *r, bool is_changed)
+{
+    struct rollout_row *row = &r->row;
+    if (!row->has_copies || !row->is_all || !row->has_ended)
+        return false;
+    if (!is_changed)
+        return true;
+    const int64_t at_ms = r->a->now_ms + (row->unreported > 0 && row->has_failed ? REPORT_SLACK_MS : 0);
+    if (row->correct_ms == 0 || at_ms < row->correct_ms)
+        row->correct_ms = at_ms;
+    return true;
+}
+
+enum status rollout_correct(struct rollout *r)
+{
+    if (r->row.correct_ms == 0 || r->row.correct_ms > r->a->now_ms)
+        return STATUS_OK;
+    r->row.correct_ms = 0;
+    return correct_run(r);
+}
+
 enum status rollout_close(struct rollout *r)
 {
     struct open_run run;
     if (r->row.has_ended || r->row.stage == ROLLOUT_PENDING) {
-        const bool is_corrected = r->is_reported || memcmp(r->row.counts, r->stored.counts, sizeof r->row.counts) != 0;
+        const bool is_changed = r->is_reported || memcmp(r->row.counts, r->stored.counts, sizeof r->row.counts) != 0;
+        const bool is_corrected = !defers_correction(r, is_changed) && is_changed;
         enum status status = rollout_flush(r);
         return status || !is_corrected ? status : correct_run(r);
     }

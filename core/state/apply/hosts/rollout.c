@@ -1,5 +1,5 @@
 /* The head of a rollout: which hosts may start, and when the next step has work. */
-#include "state/apply/hosts/hosts_internal.h"
+#include "state/apply/results/results_internal.h"
 
 int64_t rollout_open_count(const struct rollout_row *row)
 {
@@ -51,7 +51,7 @@ void rollout_judge_failures(struct rollout *r)
     const int64_t failed = rollout_failed(row),
                   limit = share_of(r, r->plan.rules.stop_after, r->plan.rules.stop_after_percent);
     const bool first_failed = failed > 0 && row->counts[RUN_SUCCESS] < r->plan.rules.first;
-    if (!row->is_all || row->has_ended || row->stop == REASON_ROLLOUT_STOPPED ||
+    if (!row->is_all || row->has_ended || row->assigns_none || row->stop == REASON_ROLLOUT_STOPPED ||
         !(first_failed || (limit > 0 && failed >= limit)))
         return;
     row->stop = REASON_ROLLOUT_STOPPED;
@@ -71,6 +71,16 @@ enum status rollout_may_select(struct rollout *r, bool *ret)
     const struct id id = status ? r->id : found_id(&first);
     *ret = id_compare(&id, &r->id) >= 0 && r->job.open_runs < JOB_HOST_RUNS_MAX;
     return or_absent(status);
+}
+
+void rollout_note_report(struct rollout *r, bool is_late, int64_t completed_ms)
+{
+    const int64_t delay_ms = r->a->wall_ms - completed_ms;
+    r->row.is_late |= is_late && r->row.tracks_hosts;
+    if (completed_ms > r->row.completed_ms && delay_ms >= 0)
+        r->row.completed_ms = completed_ms;
+    if (delay_ms > LATE_MS && delay_ms > r->row.delay_ms)
+        r->row.delay_ms = delay_ms;
 }
 
 /* --- when it is due --- */
@@ -102,6 +112,8 @@ static enum status set_due(struct rollout *r)
     if (!status)
         status = rollout_may_select(r, &can_select);
     row->due_ms = row->is_held ? INT64_MAX / 2 : row->retry_ms; /* a new leader finds a held one among those due */
+    if (row->correct_ms != 0)
+        row->due_ms = row->correct_ms;
     if (can_start || (can_select && row->retry_ms == 0) || row->sweep != 0 || tidies)
         row->due_ms = r->a->now_ms;
     if (status || is_quiet || row->due_ms == r->a->now_ms)
@@ -135,6 +147,11 @@ enum status write_head(struct apply *a, const struct id *execution, const struct
     if (!status)
         status = follow_index(a, fleet_key_of(FLEET_WANTS_PLACE, 0, job, execution), stored->wants_place,
                               after->wants_place);
+    if (!status)
+        status = follow_index(a, fleet_key_of(FLEET_DUE_RUN, 0, job, execution), stored->has_copies, after->has_copies);
+    if (!status)
+        status = follow_index(a, fleet_key_of(FLEET_LATE, 0, job, execution), stored->is_late && !stored->has_ended,
+                              after->is_late && !after->has_ended);
     if (status)
         return status;
     a->state->work.executions_bytes += rollout_history_bytes(after);

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
-#include "state/apply/hosts/hosts_internal.h"
+#include "state/apply/results/results_internal.h"
 #include "state/selection.h"
 
 /* A replay may run an older version, and the agent gets the timeout of that. */
@@ -25,6 +25,7 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
     static const struct rollout_row none;
     const struct bytes failed_of = a->own.values[COMMAND_FIELD_FAILED_HOSTS - COMMAND_FIELD_OWN];
     const bool is_all = spec->rules.on_all_hosts != 0;
+    const struct id shared = due_run_id(&spec->id, run->scheduled_ms);
     struct host_census census;
     enum status status = load_census(a, &census);
     struct rollout_row row = {
@@ -33,7 +34,12 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
         .is_movable = !is_all && job_named_host(&spec->rules) == NULL,
         .last_host = census.newest,
         .is_forced = force,
+        .tracks_hosts = job_tracks_hosts(&spec->rules),
+        .has_copies = id_compare(&run->execution, &shared) == 0,
+        .skips_done = run->trigger == TRIGGER_BACKFILL && (run->extras.round_flags & STEP_REPEATS_DONE) == 0,
         .keeps_turn = run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL || run_keeps_turn(run)};
+    row.is_autonomous = row.has_copies && spec->rules.is_autonomous;
+    row.is_forced &= !row.has_copies; /* a host run that a handover gives to the cluster obeys the policy */
     if (failed_of.size == ID_SIZE)
         memcpy(row.failed_of.bytes, failed_of.data, ID_SIZE);
     run->extras.on_hosts = is_all ? ON_ALL_HOSTS : ON_ONE_HOST;
@@ -49,7 +55,7 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
 /* A named host that can start the run gets it in this entry. All else needs a step, which may end the run. */
 static enum status start_at_once(struct rollout *r)
 {
-    const char *name = r->row.is_all ? NULL : job_named_host(&r->plan.rules);
+    const char *name = r->row.is_all || r->row.has_copies ? NULL : job_named_host(&r->plan.rules);
     struct host_row host;
     enum status status = name != NULL ? state_find_host(&r->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
     if (status || !host_matches(&host, &r->plan) || host_obstacle(&host) != REASON_NONE)
@@ -68,7 +74,7 @@ enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new)
     enum status status = rollout_open(a, &run->execution, &r);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROLLOUTS, KEY_BYTES(run->execution)) : status;
-    const int64_t wait_ms = r.plan.rules.wait_for_absent_ms;
+    const int64_t wait_ms = r.row.is_autonomous ? REPORT_WAIT_MS : r.plan.rules.wait_for_absent_ms;
     r.row.stage = ROLLOUT_SELECTING;
     r.row.begun_ms = a->now_ms;
     r.row.scheduled_ms = run->scheduled_ms;
@@ -106,6 +112,8 @@ enum status rollout_halt(struct apply *a, const struct id *execution, enum reaso
     enum status status = state_get_rollout(&view, execution, &stored, a->err);
     if (status)
         return or_absent(status);
+    if (stored.is_autonomous && !cancels && reason != REASON_JOB_DELETED)
+        return STATUS_OK; /* its hosts have decided it already */
     struct rollout_row row = stored;
     int64_t *halted = cancels ? &row.cancel : &row.stop;
     if (*halted == REASON_NONE || (!cancels && reason == REASON_JOB_DELETED && *halted != REASON_ROLLOUT_STOPPED))

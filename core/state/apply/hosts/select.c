@@ -1,5 +1,5 @@
 /* Gives a rollout its hosts: the named one, all that match, or the least loaded one. */
-#include "state/apply/hosts/hosts_internal.h"
+#include "state/apply/results/results_internal.h"
 
 static struct host_run new_host_run(const struct rollout *r, const struct host_row *host)
 {
@@ -30,6 +30,17 @@ static enum status has_failed_in(struct rollout *r, const struct id *execution, 
     return or_absent(status);
 }
 
+/* A backfill counts a reported success as its own. */
+static enum status take_done(struct rollout *r, struct host_run *run)
+{
+    struct ledger ledger;
+    enum status status = state_get_ledger(&r->view, (uint64_t)r->row.serial, run->host, &ledger, r->a->err);
+    const struct result_range *range = status ? NULL : ledger_find(&ledger, r->row.scheduled_ms);
+    if (result_range_outcome(range, r->row.scheduled_ms) == RUN_SUCCESS)
+        host_run_take_range(r, run, range);
+    return status;
+}
+
 static enum status add_host_run(struct rollout *r, const struct host_row *host)
 {
     struct host_run run = new_host_run(r, host);
@@ -40,9 +51,14 @@ static enum status add_host_run(struct rollout *r, const struct host_row *host)
             r->row.begun_ms + (int64_t)(hash64(host->serial, r->plan.id.bytes, ID_SIZE) % (uint64_t)spread_ms);
     }
     enum status status = has_failed_in(r, &r->row.suspects_of, host->serial, false, &run.is_suspect);
-    if (!status)
+    enum awaiting awaiting = AWAITING_NOT;
+    if (!status && r->row.skips_done)
+        status = take_done(r, &run);
+    if (!status && r->row.has_copies)
+        status = host_run_await(r, &run, host, &awaiting);
+    if (!status && awaiting == AWAITING_NOT)
         status = host_run_follow(r, &run, host, false);
-    return status ? status : write_host_run(r, NULL, &run);
+    return status || (awaiting == AWAITING_NEEDLESS && r->row.is_all) ? status : write_host_run(r, NULL, &run);
 }
 
 /* --- a part of the hosts that match, after the cursor --- */
@@ -101,20 +117,48 @@ static void end_selection(struct rollout *r)
     r->row.cursor = r->row.retry_ms = 0;
 }
 
+/* An adopted job matches each host, but only those with a copy have it. */
+static enum status next_adopters(struct rollout *r, struct batch *ret)
+{
+    struct copy_row copy;
+    enum status status = STATUS_OK;
+    ret->count = 0;
+    for (int64_t budget = r->budget; budget > 0 && ret->count < HOST_BATCH_MAX; budget -= COST_CHANGE) {
+        status = state_next_copy_of_job(&r->view, &r->plan.id, (uint32_t)r->row.cursor, &copy, r->a->err);
+        if (status)
+            break;
+        r->row.cursor = copy.host;
+        r->budget--;
+        if (r->row.has_copies || copy_takes_triggers(&copy))
+            ret->hosts[ret->count++] = copy.host;
+    }
+    ret->has_more = status == STATUS_OK;
+    return or_absent(status);
+}
+
+static enum status select_host(struct rollout *r, uint32_t serial)
+{
+    struct host_run reported;
+    struct host_row host;
+    bool is_wanted = true;
+    enum status status =
+        r->row.has_copies ? state_get_host_run(&r->view, &r->id, serial, &reported, r->a->err) : STATUS_NOT_FOUND;
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    status = id_is_zero(&r->row.failed_of) ? STATUS_OK : has_failed_in(r, &r->row.failed_of, serial, true, &is_wanted);
+    if (status || !is_wanted)
+        return status;
+    status = load_host(r->a, serial, &host);
+    return status ? or_absent(status) : add_host_run(r, &host);
+}
+
 static enum status select_all(struct rollout *r)
 {
     struct batch batch;
-    struct host_row host;
-    enum status status = next_batch(r, r->row.last_host, &batch);
-    for (uint32_t i = 0; i < batch.count && !status; i++) {
-        bool is_wanted = true;
-        if (!id_is_zero(&r->row.failed_of))
-            status = has_failed_in(r, &r->row.failed_of, batch.hosts[i], true, &is_wanted);
-        if (!status && is_wanted)
-            status = load_host(r->a, batch.hosts[i], &host);
-        if (!status && is_wanted)
-            status = add_host_run(r, &host);
-    }
+    enum status status =
+        r->plan.rules.cron_entry.size > 0 ? next_adopters(r, &batch) : next_batch(r, r->row.last_host, &batch);
+    for (uint32_t i = 0; i < batch.count && !status; i++)
+        status = select_host(r, batch.hosts[i]);
     if (!batch.has_more)
         end_selection(r);
     return status;

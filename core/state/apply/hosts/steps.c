@@ -1,6 +1,6 @@
 /* HOST_STEP and ROLLOUT_CONTROL. */
 #include "state/apply/copies/copies.h"
-#include "state/apply/hosts/hosts_internal.h"
+#include "state/apply/results/results_internal.h"
 
 /* --- a rollout --- */
 
@@ -50,7 +50,9 @@ static enum status step_rollout(struct apply *a, const struct rollout_step *step
     if (!r.row.knows_next_time && step->next_time_ms > 0 && step->next_time_ms < r.row.absent_until_ms)
         r.row.absent_until_ms = step->next_time_ms;
     r.row.knows_next_time = 1;
-    status = sweep(&r);
+    status = rollout_correct(&r);
+    if (!status)
+        status = sweep(&r);
     if (!status)
         status = work_off(&r, PART_TIMER);
     if (!status)
@@ -129,10 +131,12 @@ static enum status visit_hosts(struct apply *a, int64_t budget)
         if (!status)
             status = visit_next(a, &v, &visit);
     }
-    const bool is_done = status == STATUS_NOT_FOUND;
+    bool is_done = status == STATUS_NOT_FOUND;
     status = or_absent(status);
     if (!status)
         status = leave(&v);
+    if (!status && is_done)
+        status = recheck_rounds(a, v.budget, &is_done);
     if (!status)
         status = load_census(a, &census);
     if (status || census.visit_ms == 0)
@@ -171,7 +175,10 @@ static enum status give_up(struct rollout *r, uint32_t host)
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(r->a, status) : status;
     struct host_run run = before;
-    if (run.phase == HOST_UNKNOWN)
+    if (run.is_autonomous && run.phase != HOST_ENDED) {
+        run.is_unanswered = true;
+        host_run_end(r, &run, RUN_SKIPPED, REASON_NOT_REPORTED);
+    } else if (run.phase == HOST_UNKNOWN)
         host_run_write_off(r, &run, REASON_HOST_LOST);
     else if (run.phase == HOST_ABSENT || (run.phase == HOST_DELAYED && run.reason == REASON_HOST_ABSENT))
         host_run_give_up(r, &run, run.reason);

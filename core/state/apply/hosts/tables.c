@@ -73,15 +73,19 @@ enum status ask_for_visit(struct apply *a, uint32_t host, uint64_t job)
 {
     static const uint8_t row[VISIT_ROW_SIZE] = {ROW_FORMAT};
     struct fleet_key key = fleet_key_of(FLEET_VISIT, host, 0, NULL);
-    struct host_census census;
     struct found_row found;
     enum status status = first_row(a, STATE_FLEET, fleet_key_of(FLEET_LANE, host, job, NULL), &found);
     if (status)
         return or_absent(status);
     key_add_number(&key, job, SERIAL_KEY_SIZE);
     status = apply_put(a, STATE_FLEET, FLEET_BYTES(key), (struct bytes){row, sizeof row});
-    if (!status)
-        status = load_census(a, &census);
+    return status ? status : ask_for_census_step(a);
+}
+
+enum status ask_for_census_step(struct apply *a)
+{
+    struct host_census census;
+    enum status status = load_census(a, &census);
     if (status || census.visit_ms != 0)
         return status;
     census.visit_ms = a->now_ms;

@@ -211,7 +211,7 @@ static bool has_missed_hosts(const struct job_result *result)
 {
     const int64_t reason = result->end.reason;
     return reason == REASON_HOST_ABSENT || reason == REASON_HOST_PAUSED || reason == REASON_HOST_DRAINING ||
-           reason == REASON_HOST_LOST || reason == REASON_ROLLOUT ||
+           reason == REASON_HOST_LOST || reason == REASON_ROLLOUT || reason == REASON_NOT_REPORTED ||
            (reason == REASON_NO_HOST && result->error[0] != '\0');
 }
 
@@ -328,9 +328,71 @@ enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks 
         marks->success_ms = result->completed_ms;
     if (marks->deleted)
         return STATUS_OK;
-    enum status status =
-        (result->flags & STEP_IS_OLD_VERSION) != 0 ? STATUS_OK : count_health(a, serial, marks, result, counts);
+    enum status status = (result->flags & (STEP_IS_OLD_VERSION | STEP_IS_LATE)) != 0
+                             ? STATUS_OK
+                             : count_health(a, serial, marks, result, counts);
     return status || (marks->flags & MARKS_HAS_RULES) == 0 ? status : note_last_run(a, serial, marks);
+}
+
+/* --- a backlog: one `failed` and one `recovered` at most --- */
+
+/* Only failures that have not healed count towards disable_on_failure. */
+static enum status count_streak(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                const struct backlog_result *result)
+{
+    struct job_tally tally;
+    enum status status = load_tally(a, serial, &tally);
+    const int64_t most = tally.failures + result->failures, streak = result->streak < most ? result->streak : most;
+    if (!status && (marks->flags & MARKS_HAS_RULES) != 0 && streak - 1 > tally.failures) {
+        tally.failures = streak - 1;
+        status = save_tally(a, serial, &tally);
+    }
+    return status ? status
+                  : count_result(a, serial, marks, (enum run_status)result->failure.end.status,
+                                 result->failure.scheduled_ms, &result->failure.execution);
+}
+
+static void follow_hosts(struct health_row *health, const struct host_troubles *hosts)
+{
+    const struct health_row before = *health;
+    if (hosts->missed_ms > 0 || before.missed.reason == REASON_NOT_REPORTED ||
+        hosts->ran_ms >= before.missed.scheduled_ms)
+        CLEAR(health, TROUBLE_MISSED, missed);
+    follow_missed_hosts(health, &before, hosts);
+    if (!hosts->has_failure && hosts->ran_ms >= health->failed.scheduled_ms)
+        CLEAR(health, TROUBLE_FAILED, failed);
+}
+
+enum status count_backlog(struct apply *a, uint64_t serial, struct job_marks *marks,
+                          const struct backlog_result *result)
+{
+    const struct host_troubles *hosts = &result->hosts;
+    const struct job_result newest = {
+        .end.status = hosts->ran_as, .scheduled_ms = hosts->ran_ms, .error = "", .nodes = ""};
+    const bool has_failure = result->failure.scheduled_ms != 0;
+    struct health_row health;
+    enum status status = load_health(a, serial, &health);
+    if (status)
+        return status;
+    const bool had_troubles = health.troubles != 0, had_failed = (health.troubles & TROUBLE_FAILED) != 0;
+    if (hosts->ran_ms > 0 && hosts->ran_ms >= marks->last_run_ms)
+        set_last(marks, &newest);
+    if (has_failure && (!had_failed || result->failure.scheduled_ms > health.failed.scheduled_ms))
+        set_failed(&health, &result->failure);
+    follow_hosts(&health, hosts);
+    const bool fails = (health.troubles & TROUBLE_FAILED) != 0, recovers = !fails && (had_failed || has_failure);
+    const int64_t failures = result->streak > marks->failures ? result->streak : marks->failures + has_failure;
+    marks->failures = (uint16_t)(!fails ? 0 : failures < UINT16_MAX ? failures : UINT16_MAX);
+    marks->flags &= (uint16_t) ~(fails ? 0 : MARKS_IS_UNTOLD);
+    if (had_troubles || health.troubles != 0)
+        status = save_health(a, serial, &health);
+    if (!status && has_failure && !had_failed)
+        status = report(a, serial, &result->failure, EVENT_FAILED, 1);
+    if (!status && recovers)
+        status = report(a, serial, &newest, EVENT_RECOVERED, 1);
+    if (!status && !fails && (result->has_success || recovers))
+        status = count_result(a, serial, marks, RUN_SUCCESS, newest.scheduled_ms, &newest.execution);
+    return status || !fails || !has_failure ? status : count_streak(a, serial, marks, result);
 }
 
 /* --- other troubles --- */

@@ -218,6 +218,24 @@ static enum status arrive_at_any(struct apply *a, const struct step *arrived, st
 
 /* --- a result arrives --- */
 
+/* The result came too late for this dependent: it has missed that time, unless it has run for a later one. */
+static enum status pass_by(struct apply *a, const struct step *arrived, const struct job_spec *spec)
+{
+    const int64_t due_ms = arrived->row.scheduled_ms;
+    struct job_marks marks;
+    struct link_row link;
+    enum status status = need_marks(a, spec->serial, &marks);
+    if (!status)
+        status = need_parent_link(a, spec->serial, arrived->serial, &link);
+    if (!status)
+        status = health_unblock(a, spec->serial, due_ms);
+    if (status || !spec->enabled || marks.last_run_ms >= due_ms ||
+        step_verdict((enum link_on)link.on, &arrived->row.end) != VERDICT_RUNS)
+        return status;
+    return health_miss(a, spec->serial, &(struct decided_range){due_ms, due_ms, 1, false, REASON_CATCHUP_WINDOW},
+                       false);
+}
+
 static enum status arrive(struct apply *a, const struct arrival *arrival, uint64_t serial)
 {
     const struct step *arrived = &arrival->step;
@@ -229,6 +247,8 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
         status = is_fallback(a, &spec, &is_apart);
     if (status || is_apart)
         return status;
+    if (spec.catchup_window_ms > 0 && arrived->row.delay_ms > spec.catchup_window_ms)
+        return pass_by(a, arrived, &spec);
     status = load_step(a, &arrived->round, serial, &step);
     bool is_new = status == STATUS_NOT_FOUND;
     if (status && !is_new)

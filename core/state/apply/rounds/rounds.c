@@ -63,6 +63,7 @@ static enum status repair(struct apply *a, struct step *step, struct open_run *f
     first->extras.round_flags |= STEP_HAS_ROW;
     row->flags = (row->flags & STEP_IS_COLLECTED) | flags_of(first) | ROUND_IS_REPAIR | ROUND_WAITS;
     row->open = count;
+    row->delay_ms = 0;
     enum status status = save_step(a, step);
     return status ? status : round_count(a, &step->round, count);
 }

@@ -133,7 +133,25 @@ struct host_troubles {
     bool has_failure, has_failure_then; /* the second: for `due_ms` */
     int64_t missed_ms;                  /* the newest due time that a host has missed; 0: none */
     enum reason missed_for;
+    int64_t ran_ms; /* the newest due time that ran on a host, and how; 0: none */
+    enum run_status ran_as;
 };
+/* What a backlog of reports has brought. */
+struct backlog_result {
+    struct job_result failure; /* the newest one; scheduled_ms 0: none */
+    int64_t failures, streak;  /* see struct backlog */
+    bool has_success;
+    struct host_troubles hosts;
+};
+must_use enum status count_backlog(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                   const struct backlog_result *result);
+/* results/backlog.c: the job is deleted. */
+must_use enum status results_forget(struct apply *a, uint64_t job);
+/* results/due_runs.c: as begin_run, for a due time that agents may report. A report may have created the run. */
+must_use enum status due_run_begin(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                   struct open_run *run, const struct placement_node *node, bool *ret_begun);
+/* state/apply/sweep.c: makes the run `next` name another one as its predecessor. */
+must_use enum status relink_run(struct apply *a, const struct id *next, const struct id *previous);
 must_use enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_ms, struct host_troubles *ret);
 must_use enum status host_health_forget(struct apply *a, uint64_t job);
 /* hosts/survey.c: adds `hosts_lost` or `hosts_back` for this notifier. STALE: the other one is true. */

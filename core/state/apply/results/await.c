@@ -1,0 +1,169 @@
+/* Host runs that the agent decides: how long a round waits for them, and how they take a result. */
+#include "state/apply/results/results_internal.h"
+
+static int64_t later(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+static void set_awaited(struct host_run *run, int64_t until_ms)
+{
+    run->phase = HOST_AWAITED;
+    run->reason = REASON_NOT_REPORTED;
+    run->timer_ms = until_ms;
+    run->is_autonomous = true;
+    run->is_admitted = false;
+}
+
+static void end_unanswered(const struct rollout *r, struct host_run *run, enum run_status status, enum reason reason)
+{
+    run->is_autonomous = run->is_unanswered = true;
+    host_run_end(r, run, status, reason);
+}
+
+/* A host that is up reports each due time, but it may be in the middle of a backlog or a queue. */
+static int64_t awaited_until(const struct rollout *r, const struct host_run *run, const struct host_row *host)
+{
+    const struct rollout_row *row = &r->row;
+    const int64_t spread_ms = r->plan.rules.spread_ms, due_ms = row->scheduled_ms + (r->a->now_ms - r->a->wall_ms);
+    int64_t until_ms =
+        spread_ms + (host->is_up ? row->begun_ms + REPORT_WAIT_MS : row->absent_until_ms + REPORT_SLACK_MS);
+    if (row->begun_ms - due_ms > LATE_MS)
+        until_ms = later(until_ms, row->begun_ms + REPORT_RETURN_MS);
+    return run->is_overdue ? later(until_ms, run->timer_ms) : until_ms;
+}
+
+/* If the end of the wait is noticed late, the cluster was away, and the host gets time to return. */
+static void wait_for_report(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    const int64_t now_ms = r->a->now_ms, until_ms = awaited_until(r, run, host);
+    if (!host->is_up && !r->row.knows_next_time && !run->is_overdue) {
+        set_awaited(run, now_ms); /* a step brings the next due time */
+    } else if (now_ms < until_ms) {
+        set_awaited(run, until_ms);
+    } else if (now_ms - until_ms > LATE_MS) {
+        run->is_overdue = true;
+        set_awaited(run, now_ms + (host->is_up ? REPORT_WAIT_MS : REPORT_RETURN_MS));
+    } else {
+        end_unanswered(r, run, RUN_SKIPPED, REASON_NOT_REPORTED);
+    }
+}
+
+/* The round waits for it without a limit, as long as the agent that started it is there. */
+static bool follow_started(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    if (run->attempt > 0 && host->is_up && id_compare(&run->incarnation, &host->incarnation) == 0) {
+        run->phase = HOST_RUNNING;
+        run->reason = run->reason == REASON_RETRY ? REASON_RETRY : REASON_NONE;
+        run->timer_ms = 0;
+        run->is_admitted = true;
+        return true;
+    }
+    if (run->phase != HOST_RUNNING)
+        return false;
+    run->is_overdue = true;
+    set_awaited(run, r->a->now_ms + later(r->row.absent_until_ms - r->row.begun_ms, REPORT_RETURN_MS));
+    return true;
+}
+
+static void follow_agent(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    const enum reason cancel = (enum reason)r->row.cancel;
+    if (host == NULL) {
+        host_run_end(r, run, run->attempt > 0 ? RUN_LOST : RUN_SKIPPED, REASON_HOST_REMOVED);
+        return;
+    }
+    const bool has_started = follow_started(r, run, host);
+    if (cancel != REASON_NONE && run->phase == HOST_RUNNING)
+        run->cancel = cancel;
+    else if (cancel != REASON_NONE)
+        end_unanswered(r, run, RUN_CANCELLED, cancel);
+    else if (r->row.stop == REASON_JOB_DELETED && run->phase != HOST_RUNNING)
+        end_unanswered(r, run, RUN_SKIPPED, REASON_JOB_DELETED);
+    else if (!has_started)
+        wait_for_report(r, run, host);
+}
+
+static enum status find_decider(struct rollout *r, const struct host_run *run, const struct host_row *host,
+                                enum decider *ret)
+{
+    *ret = run->is_autonomous ? DECIDER_AGENT : DECIDER_CLUSTER;
+    if (run->attempt > 0 || host == NULL || r->row.stop == REASON_JOB_DELETED || r->row.has_ended)
+        return STATUS_OK;
+    enum status status = copy_find_decider(r->a, &r->plan, host, r->row.scheduled_ms, ret);
+    if (*ret == DECIDER_CLUSTER && r->row.assigns_none)
+        *ret = DECIDER_NONE;
+    return status;
+}
+
+enum status host_run_await(struct rollout *r, struct host_run *run, const struct host_row *host, enum awaiting *ret)
+{
+    struct ledger ledger;
+    enum decider decider;
+    *ret = AWAITING_NOT;
+    if (!host_run_takes_report(run))
+        return STATUS_OK;
+    r->budget -= 4;
+    enum status status = state_get_ledger(&r->view, (uint64_t)r->row.serial, run->host, &ledger, r->a->err);
+    if (!status)
+        status = find_decider(r, run, host, &decider);
+    if (status)
+        return status;
+    const struct result_range *range = ledger_find(&ledger, r->row.scheduled_ms);
+    const bool is_reported = range != NULL && (decider == DECIDER_AGENT || range->first_ms <= r->row.scheduled_ms);
+    *ret = is_reported || decider == DECIDER_AGENT ? AWAITING_FOLLOWED
+           : decider == DECIDER_NONE               ? AWAITING_NEEDLESS
+                                                   : AWAITING_NOT;
+    if (is_reported) {
+        host_run_take_range(r, run, range);
+    } else if (decider == DECIDER_AGENT) {
+        follow_agent(r, run, host);
+    } else if (decider == DECIDER_NONE) {
+        host_run_end(r, run, RUN_SKIPPED, REASON_HANDOVER);
+    } else if (run->is_autonomous) { /* the agent has given the job back before this time */
+        run->is_autonomous = run->is_overdue = false;
+        run->phase = HOST_DELAYED;
+        run->timer_ms = 0;
+    }
+    return STATUS_OK;
+}
+
+/* --- results --- */
+
+bool host_run_takes_report(const struct host_run *run)
+{
+    if (run->phase != HOST_ENDED)
+        return run->is_autonomous || run->attempt == 0;
+    if (run->is_packed)
+        return run->outcome == RUN_SKIPPED && run->reason == REASON_NOT_REPORTED;
+    return run->is_autonomous ? run->is_unanswered : run->outcome == RUN_SKIPPED && run->attempt == 0;
+}
+
+void host_run_take_range(struct rollout *r, struct host_run *run, const struct result_range *range)
+{
+    const enum run_status outcome = result_range_outcome(range, r->row.scheduled_ms);
+    if (outcome == RUN_PENDING) {
+        end_unanswered(r, run, RUN_SKIPPED, REASON_NOT_REPORTED);
+        return;
+    }
+    run->is_autonomous = true;
+    run->is_unanswered = false;
+    run->error[0] = '\0';
+    run->completed_ms = 0;
+    host_run_end(r, run, outcome, range->reason);
+    if (outcome != RUN_SKIPPED && r->row.started_ms == 0)
+        r->row.started_ms = r->row.scheduled_ms < r->a->wall_ms ? r->row.scheduled_ms : r->a->wall_ms;
+}
+
+enum status write_reported_run(struct rollout *r, const struct host_run *before, struct host_run *after)
+{
+    if (r->row.has_ended && r->row.skipped_for == REASON_NOT_REPORTED && r->row.unreported <= 1)
+        r->row.skipped_for = REASON_NONE;
+    r->is_reported = true;
+    if (before == NULL || !before->is_packed)
+        return write_host_run(r, before, after);
+    after->is_packed = !run_status_is_failure(after->outcome);
+    r->row.kept_rows += !after->is_packed;
+    enum status status = rollout_repack(r, after);
+    return status ? status : write_host_run(r, before, after);
+}

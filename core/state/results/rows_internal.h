@@ -1,0 +1,31 @@
+/* The rows in `fleet` with which apply follows the reports on autonomous jobs. */
+#ifndef CHRONOS_STATE_RESULTS_ROWS_INTERNAL_H
+#define CHRONOS_STATE_RESULTS_ROWS_INTERNAL_H
+
+#include "state/hosts/keys_internal.h"
+#include "state/results/ledger.h"
+
+struct fleet_key job_host_key(enum fleet_kind kind, uint64_t job, uint32_t host);
+
+/* FLEET_RECHECK: the format byte, and the first and the last due time. */
+enum { RECHECK_ROW_SIZE = 1 + 8 + 8 };
+
+/* FLEET_BACKLOG: late results of a job that its health does not show yet. */
+struct backlog {
+    struct backlog_pending {
+        int64_t since_ms;  /* a stamp; 0: nothing is pending */
+        int64_t behind_ms; /* a stamp: when a host last announced further results */
+        int64_t has_success;
+        int64_t failures, streak; /* of all hosts; the most in a row that end the backlog of one host */
+        /* The newest failure; due_ms 0: none. */
+        int64_t due_ms, status, reason, attempts;
+        struct id execution; /* zero: it has no run */
+        char error[ERROR_TEXT_SIZE];
+    } pending;
+    int64_t told_ms;    /* when a failure that had healed was last reported */
+    int64_t expired_ms; /* the newest due time whose run retention has deleted */
+};
+void backlog_encode(const struct backlog *backlog, struct buffer *out);
+must_use enum status backlog_decode(struct bytes row, struct backlog *ret, struct error *err);
+
+#endif
