@@ -2,7 +2,7 @@ chronos_unit_test(state_record SOURCES rows/test_record.c USES chronos_state)
 chronos_unit_test(state_command SOURCES test_command.c USES chronos_state)
 
 # Checks of a whole state, for all tests that have one.
-add_library(chronos_state_check STATIC state_check.c rounds_check.c)
+add_library(chronos_state_check STATIC state_check.c rounds_check.c copies_check.c)
 target_include_directories(chronos_state_check PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(chronos_state_check PRIVATE chronos_flags PUBLIC chronos_state)
 

@@ -422,6 +422,8 @@ static enum status check_all(struct check *c)
         status = check_audit(c);
     if (!status)
         status = state_check_rounds(c->tables, c->err);
+    if (!status)
+        status = state_check_copies(c->tables, c->err);
     return status ? status : check_counters(c, bytes);
 }
 

@@ -31,5 +31,7 @@ void table_rows_free(struct table_rows *rows);
 const struct table_row *table_rows_find(const struct table_rows *rows, const void *key, size_t size); /* NULL: none */
 /* The part of that for rounds, health and alerts. */
 must_use enum status state_check_rounds(const struct table_rows tables[STATE_TABLE_COUNT], struct error *err);
+/* Likewise for copies. */
+must_use enum status state_check_copies(const struct table_rows tables[STATE_TABLE_COUNT], struct error *err);
 
 #endif
