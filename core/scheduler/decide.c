@@ -35,6 +35,13 @@ static uint32_t parts_of(const struct job *job)
            (given != NULL ? texts_count(given->exclude) + texts_count(given->only) : 0);
 }
 
+/* Its agents catch it up and report what was missed. After an outage the leader awaits the newest slot, so that a host
+ * that has died meanwhile is noticed. */
+static bool is_autonomous(const struct job *job)
+{
+    return job->rules != NULL && job->rules->given.is_autonomous;
+}
+
 static bool walk_begin(struct scheduler *s, struct walk *walk, struct job *job, int64_t now_ms)
 {
     const struct slot_rules rules = {
@@ -42,9 +49,9 @@ static bool walk_begin(struct scheduler *s, struct walk *walk, struct job *job, 
         .refuse = refuse_slot,
         .arg = walk,
         .parts = parts_of(job),
-        .keep = missed_policy_keeps(job->missed_policy, job->catchup_limit),
+        .keep = is_autonomous(job) ? 1 : missed_policy_keeps(job->missed_policy, job->catchup_limit),
         .misfire_threshold_ms = s->config.misfire_threshold_ms,
-        .window_ms = job->catchup_window_ms,
+        .window_ms = is_autonomous(job) ? 0 : job->catchup_window_ms,
         .restored_ms = s->restored_ms,
         .restored_count_max = restored_count_max(s),
         .dropped_reason = (uint8_t)missed_policy_reason(job->missed_policy),
@@ -116,13 +123,16 @@ struct taking {
 static void take_run(void *arg, int64_t slot_ms, bool is_missed)
 {
     const struct taking *taking = arg;
-    add_slot(taking->walk->s, taking->decision, slot_ms, is_missed ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE,
+    add_slot(taking->walk->s, taking->decision, slot_ms,
+             is_missed && !is_autonomous(taking->walk->job) ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE,
              taking->walk->slots.now_ms, taking->homes);
 }
 
 static void take_range(void *arg, const struct slot_range *range)
 {
     const struct taking *taking = arg;
+    if (is_autonomous(taking->walk->job) && range->reason != REASON_PAUSED && range->reason != REASON_CALENDAR)
+        return;
     taking->walk->s->ranges[taking->decision->range_count++] =
         (struct decided_range){range->first_ms, range->last_ms, range->count, range->at_least, range->reason};
 }
@@ -131,7 +141,7 @@ static void take_range(void *arg, const struct slot_range *range)
  * `queue` and at feature level 1 under `forbid`, a slot that is on time would be skipped behind missed ones. */
 static bool is_oldest_first(const struct scheduler *s, const struct job *job)
 {
-    return job->concurrency == CONCURRENCY_REPLACE || job->concurrency == CONCURRENCY_QUEUE_ALL ||
+    return is_autonomous(job) || job->concurrency == CONCURRENCY_REPLACE || job->concurrency == CONCURRENCY_QUEUE_ALL ||
            (job->concurrency == CONCURRENCY_FORBID && s->now.feature_level >= COMMAND_FORMAT_TAGGED);
 }
 
@@ -318,7 +328,8 @@ enum status slots_due_now(struct scheduler *s, struct job *job, int64_t now_ms, 
     for (uint32_t i = 0; complete && i < ret->slot_count; i++)
         (void)starts_later(job, &s->slots[i]); /* notes the delay of its start */
     ret->disable_after = false;                /* the edit itself says whether the job is enabled */
-    *ret_any = ret->slot_count > 0 || ret->range_count > 0;
+    *ret_any =
+        ret->slot_count > 0 || ret->range_count > 0 || (is_autonomous(job) && ret->to_mark_ms > ret->from_mark_ms);
     if (!*ret_any)
         ret->to_mark_ms = ret->from_mark_ms;
     return STATUS_OK;

@@ -21,7 +21,6 @@ enum copies_kind {
     COPIES_GRAVE,     /* that number (4), public key; number row: 0 */
     COPIES_DOCUMENT,  /* job, host: struct copy_document */
     COPIES_KIND_END,
-    COPIES_RESULTS = 32, /* this kind and later ones: the results that hosts report */
 };
 
 /* A group is the SHA-256 of a text: the name of a host, "" for `all`, or an entry. */
