@@ -19,10 +19,11 @@ const char agent_usage[] =
     "  status        say whether the host is connected, and list the newest runs\n"
     "    --json                  the same for programs\n"
     "  pause         start no new runs\n"
-    "  resume        end the pause\n\n"
+    "  resume        end the pause\n"
+    "  release --all give all adopted crontab lines back to cron; needs no cluster\n\n"
     "With --data-dir, all files are in DIR, and the agent works as any user. See chronos-agent(8).\n";
 
-static const char *const commands[] = {"help", "version", "join", "run", "status", "pause", "resume", NULL};
+static const char *const commands[] = {"help", "version", "join", "run", "status", "pause", "resume", "release", NULL};
 
 /* Flags up to FLAG_SOCKET have a value. */
 enum flag {
@@ -35,11 +36,12 @@ enum flag {
     FLAG_LOCAL,
     FLAG_NO_START,
     FLAG_ADOPT,
+    FLAG_ALL,
     FLAG_JSON
 };
-static const char *const flags[] = {"--data-dir", "--name",  "--allow-user", "--allow-executor", "--proxy",
-                                    "--socket",   "--local", "--no-start",   "--allow-adopt",    "--json",
-                                    NULL};
+static const char *const flags[] = {"--data-dir",    "--name",   "--allow-user", "--allow-executor",
+                                    "--proxy",       "--socket", "--local",      "--no-start",
+                                    "--allow-adopt", "--all",    "--json",       NULL};
 
 enum { WORD_SHOWN_SIZE = 24 }; /* too short for the secret of a token */
 
@@ -92,8 +94,8 @@ static enum status take_flag(enum flag flag, char *value, struct agent_arguments
                    : err->code;
     if (flag <= FLAG_SOCKET)
         *(flag == FLAG_DATA_DIR ? &ret->data_dir : flag == FLAG_NAME ? &ret->name : &ret->socket) = value;
-    else if (flag == FLAG_ADOPT)
-        ret->allow_adopt = true;
+    else if (flag == FLAG_ADOPT || flag == FLAG_ALL)
+        *(flag == FLAG_ALL ? &ret->is_all : &ret->allow_adopt) = true;
     else
         *(flag == FLAG_LOCAL ? &ret->is_local : flag == FLAG_JSON ? &ret->is_json : &ret->no_start) = true;
     return STATUS_OK;
@@ -105,7 +107,7 @@ static enum status parse_flag(char ***at, struct agent_arguments *ret, struct er
     int flag = find_word("flag", **at, flags, err);
     if (flag < 0)
         return err->code;
-    enum agent_command owner = flag == FLAG_JSON ? AGENT_STATUS : AGENT_JOIN;
+    enum agent_command owner = flag == FLAG_JSON ? AGENT_STATUS : flag == FLAG_ALL ? AGENT_RELEASE : AGENT_JOIN;
     if (flag != FLAG_DATA_DIR && ret->command != owner)
         return error_set(err, STATUS_INVALID, "%s belongs to `chronos agent %s`", flags[flag], commands[owner]);
     char *value = strchr(**at, '=');
@@ -146,12 +148,14 @@ enum status agent_arguments_parse(int argc, char **argv, struct agent_arguments 
 {
     *ret = (struct agent_arguments){0};
     if (argc < 2)
-        return error_set(err, STATUS_INVALID, "give a command: join, run, status, pause or resume; see --help");
+        return error_set(err, STATUS_INVALID,
+                         "give a command: join, run, status, pause, resume or release; see --help");
     for (int i = 1; i < argc; i++)
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0)
             return STATUS_OK;
     if (argv[1][0] == '-' && strcmp(argv[1], "--version") != 0)
-        return error_set(err, STATUS_INVALID, "write the command before its flags: join, run, status, pause or resume");
+        return error_set(err, STATUS_INVALID,
+                         "write the command before its flags: join, run, status, pause, resume or release");
     int command = find_word("command", argv[1] + strspn(argv[1], "-"), commands, err);
     if (command < 0)
         return err->code;
@@ -161,5 +165,7 @@ enum status agent_arguments_parse(int argc, char **argv, struct agent_arguments 
         if ((is_flag ? parse_flag(&at, ret, err) : parse_operand(*at, ret, err)) != STATUS_OK)
             return err->code;
     }
+    if (ret->command == AGENT_RELEASE && !ret->is_all)
+        return error_set(err, STATUS_INVALID, "release needs --all; for one job, use `chronosctl cron release`");
     return ret->command == AGENT_JOIN ? check_join(ret, err) : STATUS_OK;
 }

@@ -5,14 +5,23 @@
 #include "agent/settings.h"
 #include "link/token.h"
 
-enum agent_command { AGENT_HELP, AGENT_VERSION, AGENT_JOIN, AGENT_RUN, AGENT_STATUS, AGENT_PAUSE, AGENT_RESUME };
+enum agent_command {
+    AGENT_HELP,
+    AGENT_VERSION,
+    AGENT_JOIN,
+    AGENT_RUN,
+    AGENT_STATUS,
+    AGENT_PAUSE,
+    AGENT_RESUME,
+    AGENT_RELEASE
+};
 
 struct agent_arguments {
     enum agent_command command;
     const char *data_dir, *name, *socket;                    /* borrowed; NULL: not given */
     char token[LINK_TOKEN_TEXT_SIZE], proxy[PROXY_URL_SIZE]; /* "": not given */
     struct allowed users, executors;
-    bool is_local, is_json, no_start, allow_adopt;
+    bool is_local, is_json, no_start, allow_adopt, is_all;
 };
 
 extern const char agent_usage[];

@@ -248,8 +248,9 @@ static bool send_result(struct keeper *keeper, struct held *held)
     if (held->reported_ms == 0)
         held->reported_ms = boottime_ms();
     uplink_send(&keeper->connection.uplink, LINK_REPORT,
-                &(struct link_report){state.report, state.needs_store ? state.output_size : 0,
-                                      boottime_ms() - held->reported_ms});
+                &(struct link_report){.report = state.report,
+                                      .stream_bytes = state.needs_store ? state.output_size : 0,
+                                      .waited_ms = boottime_ms() - held->reported_ms});
     held->is_result_sent = true;
     held->wanted_bytes = held->sent_bytes;
     return true;

@@ -81,9 +81,14 @@ static enum status launch(struct keeper *keeper, struct held *held, const struct
         .umask = keeper->umask,
     };
     struct supervisor_slot slot = {keeper->held.folder, held->record.slot};
+    struct adopted_start start = {0};
     enum status status = options == NULL || plugins == NULL
                              ? error_set(err, STATUS_NO_MEMORY, "out of memory")
-                             : supervisor_start(slot, &host, assignment, lease_ms, &held->watch, err);
+                             : adoptions_prepare(keeper->adoptions, assignment, &start, err);
+    host.acts_as_cron = start.is_adopted;
+    if (status == STATUS_OK)
+        status = supervisor_start(slot, &host, &start.assignment, lease_ms, &held->watch, err);
+    adopted_start_deinit(&start);
     cJSON_Delete(options);
     cJSON_Delete(plugins);
     return status;

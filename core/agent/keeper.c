@@ -69,11 +69,18 @@ static int64_t earlier(int64_t a_ms, int64_t b_ms)
     return a_ms < b_ms ? a_ms : b_ms;
 }
 
+static int64_t work_on_crontabs(struct keeper *keeper)
+{
+    const int64_t next_ms = adoptions_work(keeper->adoptions);
+    return next_ms == INT64_MAX ? next_ms : boottime_ms() + next_ms - walltime_ms();
+}
+
 /* Does what is due, and returns when more will be. */
 static int64_t work(struct keeper *keeper)
 {
     int64_t next_ms = connection_work(keeper);
     next_ms = earlier(next_ms, held_work(keeper));
+    next_ms = earlier(next_ms, work_on_crontabs(keeper)); /* after all that starts runs */
     next_ms = earlier(next_ms, inventory_work(keeper));
     if (keeper->connection.stage == CONNECTION_WAITING)
         next_ms = earlier(next_ms, keeper->connection.deadline_ms);
@@ -113,6 +120,17 @@ static void loop(struct keeper *keeper)
     } while (wait_and_handle(keeper, earlier(work(keeper), feed_ms)));
 }
 
+static enum status open_adoptions(struct keeper *keeper, struct error *err)
+{
+    struct adoptions_config config = {.data_dir = keeper->paths->data,
+                                      .root = keeper->settings.cron_root,
+                                      .settings = &keeper->settings,
+                                      .inventory = &keeper->inventory,
+                                      .clock = &clock_system};
+    inventory_key(keeper, config.key);
+    return adoptions_open(&config, &keeper->adoptions, err);
+}
+
 static enum status open_files(struct keeper *keeper, struct error *err)
 {
     if (watch_signals(keeper, err) != STATUS_OK || paths_lock(keeper->paths, &keeper->lock, err) != STATUS_OK ||
@@ -121,7 +139,7 @@ static enum status open_files(struct keeper *keeper, struct error *err)
     if (keeper->journal.renewal != NULL)
         LOG_WARN("the journal has a new id; attempts that it lacks count as lost, and do not start again",
                  LOG_STRING("cause", keeper->journal.renewal));
-    if (held_open(keeper, err) != STATUS_OK)
+    if (open_adoptions(keeper, err) != STATUS_OK || held_open(keeper, err) != STATUS_OK)
         return err->code;
     return control_open(&keeper->control, keeper->paths, err);
 }
@@ -162,6 +180,7 @@ int keeper_main(const struct paths *paths)
     connection_init(&keeper->connection);
     int code = run(keeper);
     control_close(&keeper->control);
+    adoptions_close(keeper->adoptions);
     inventory_deinit(&keeper->inventory);
     uplink_deinit(&keeper->connection.uplink);
     held_close(&keeper->held);

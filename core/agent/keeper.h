@@ -10,6 +10,7 @@
 
 #include "agent/connection.h"
 #include "agent/control.h"
+#include "agent/cron/adoptions.h"
 #include "agent/cron/inventory.h"
 #include "agent/held.h"
 #include "agent/journal.h"
@@ -26,6 +27,7 @@ struct keeper {
     int lock, signals;
     struct journal journal;
     struct inventory inventory;
+    struct adoptions *adoptions;
     struct connection connection;
     struct held_list held;
     struct control control;

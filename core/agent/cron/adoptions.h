@@ -6,7 +6,7 @@
 #ifndef CHRONOS_AGENT_CRON_ADOPTIONS_H
 #define CHRONOS_AGENT_CRON_ADOPTIONS_H
 
-#include "agent/identity.h"
+#include "agent/cron/inventory.h"
 #include "agent/settings.h"
 #include "base/clock.h"
 #include "execute/assignment.h"
@@ -30,12 +30,13 @@ struct adoption_state {
     char text[ADOPTION_TEXT_SIZE]; /* why; "": nothing to say */
 };
 
-/* All is borrowed until adoptions_close. Settings and identity may change meanwhile. */
+/* All is borrowed until adoptions_close. The settings may change meanwhile. */
 struct adoptions_config {
     const char *data_dir;
     const char *root; /* of the machine's files; "": the real one */
     const struct settings *settings;
-    const struct identity *identity;
+    struct inventory *inventory; /* the cluster can adopt only what this offers */
+    uint8_t key[CRON_KEY_SIZE];  /* of its digests */
     const struct clock *clock;
 };
 
@@ -54,20 +55,18 @@ struct adoption_state adoptions_look(const struct adoptions *adoptions, const st
 /* As the cluster sends it; untrusted. */
 struct adoption_order {
     struct id job;
-    struct bytes entry, digest; /* the id of the entry, and the digest of its file at the preview */
+    struct bytes entry, digest; /* the id of the entry as text, and the digest of its file at the preview */
     const char *path;
 };
-/* Call it when the cluster orders an adoption, and for each stored copy of an adopted job whose stage is NONE. No
- * effect while ACTIVE; RELEASING becomes ACTIVE; otherwise the stage is PENDING or FAILED. A line that has the job's
- * marker is taken over as it is. TOO_MANY, NO_MEMORY: the stage stays NONE. */
+/* Call it for each copy of an adopted job that arrives, and for each stored one whose stage is NONE. RELEASING becomes
+ * ACTIVE. Otherwise it has no effect while ACTIVE, nor on a known job if the order has no digest; the stage becomes
+ * PENDING or FAILED. A line that has the job's marker is taken over as it is. TOO_MANY: the stage stays NONE. */
 must_use enum status adoptions_order(struct adoptions *adoptions, const struct adoption_order *order,
                                      struct error *err);
 /* Leads to RELEASED, at once if no line has to be restored; NONE stays. Keep the copy running until then. */
 void adoptions_release(struct adoptions *adoptions, const struct id *job, bool restores_line);
 /* Releases all jobs. With `takes_strays`, also restores marked lines of jobs that this agent does not know. */
 void adoptions_release_all(struct adoptions *adoptions, bool takes_strays);
-/* The number of lines that wait for their release. *ret_text: why one has failed so far, or ""; borrowed. */
-uint32_t adoptions_releasing(const struct adoptions *adoptions, const char **ret_text);
 /* When the copy is erased. The stage becomes NONE; a release that is under way continues. */
 void adoptions_forget(struct adoptions *adoptions, const struct id *job);
 
@@ -88,7 +87,7 @@ must_use enum status adoptions_check(struct adoptions *adoptions, const struct i
 struct adopted_start {
     bool is_adopted;
     struct run_assignment assignment;
-    struct buffer config, variables;
+    struct buffer memory;
 };
 must_use enum status adoptions_prepare(struct adoptions *adoptions, const struct run_assignment *assignment,
                                        struct adopted_start *ret, struct error *err);

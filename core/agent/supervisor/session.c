@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SERVICE "chronos"
-
 /* The interface of Linux-PAM, so that neither building nor starting the agent needs the library. */
 enum {
     PAM_SUCCESS = 0,
@@ -68,7 +66,7 @@ static void take_environment(void)
     free(list);
 }
 
-enum status session_open(const char *user, struct error *err)
+enum status session_open(const char *service, const char *user, struct error *err)
 {
     static const struct pam_conv conversation = {.conv = refuse_conversation};
     pam_handle_t *handle = NULL;
@@ -77,7 +75,7 @@ enum status session_open(const char *user, struct error *err)
         return STATUS_OK;
     if (!find_all(library))
         return error_set(err, STATUS_IO, "libpam.so.0 of this host is not Linux-PAM");
-    int code = pam.start(SERVICE, user, &conversation, &handle);
+    int code = pam.start(service, user, &conversation, &handle);
     if (code == PAM_SUCCESS)
         code = pam.set_item(handle, PAM_TTY, "cron"); /* rules of pam_access and pam_systemd know this name */
     if (code == PAM_SUCCESS)
@@ -88,8 +86,8 @@ enum status session_open(const char *user, struct error *err)
         code = pam.open_session(handle, PAM_SILENT);
     if (code != PAM_SUCCESS) {
         (void)error_set(err, STATUS_FORBIDDEN,
-                        "PAM refuses the user \"%s\": %s; check the account and /etc/pam.d/" SERVICE " on the host",
-                        user, pam.strerror(handle, code));
+                        "PAM refuses the user \"%s\": %s; check the account and /etc/pam.d/%s on the host", user,
+                        pam.strerror(handle, code), service);
         if (handle != NULL)
             (void)pam.end(handle, code);
         return STATUS_FORBIDDEN;

@@ -7,7 +7,7 @@
 
 /* Checks the account, opens the session, and adds its variables to the environment of this process. Does nothing on a
  * machine without libpam. FORBIDDEN, with the reason of PAM. */
-must_use enum status session_open(const char *user, struct error *err);
+must_use enum status session_open(const char *service, const char *user, struct error *err);
 void session_close(void); /* no effect without a session */
 
 #endif

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "agent/supervisor/account.h"
+#include "agent/supervisor/as_cron.h"
 #include "agent/supervisor/session.h"
 #include "base/limits.h"
 #include "base/process_start.h"
@@ -108,6 +109,20 @@ static void give_environment(cJSON *config)
     }
 }
 
+static enum status open_session(const struct supervisor_host *host, const char *user, cJSON *config, struct error *err)
+{
+    const char *of_cron = host->acts_as_cron ? as_cron_pam_service() : NULL;
+    if ((!host->uses_pam && of_cron == NULL) || geteuid() != 0)
+        return STATUS_OK;
+    if (session_open(of_cron != NULL ? of_cron : "chronos", user, err) != STATUS_OK)
+        return err->code;
+    if (host->acts_as_cron)
+        as_cron_trim_session();
+    give_environment(config);
+    process_start_record(); /* the session may have changed umask and limits */
+    return STATUS_OK;
+}
+
 /* The supervisor stays root, so that the command cannot end it; the executor changes the user of the command. */
 static enum status prepare_command(const struct supervisor_host *host, const struct run_assignment *assignment,
                                    struct setup *setup, struct error *err)
@@ -122,13 +137,9 @@ static enum status prepare_command(const struct supervisor_host *host, const str
     if (!give_user(setup, &account, wanted[0] != '\0'))
         return no_memory(err);
     account_guard_references(&account);
-    if (!host->uses_pam || geteuid() != 0)
-        return STATUS_OK;
-    if (session_open(account.name, err) != STATUS_OK)
+    if (open_session(host, account.name, setup->config, err) != STATUS_OK)
         return err->code;
-    give_environment(setup->config);
-    process_start_record(); /* the session may have changed umask and limits */
-    return STATUS_OK;
+    return !host->acts_as_cron || as_cron_prepare(setup->config, &account, assignment) ? STATUS_OK : no_memory(err);
 }
 
 /* --- other executors --- */

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "agent/clocks.h"
+#include "agent/supervisor/as_cron.h"
 #include "agent/supervisor/session.h"
 #include "agent/supervisor/setup.h"
 #include "agent/supervisor/spool.h"
@@ -36,6 +37,7 @@ struct supervisor {
     struct job job;
     struct dispatcher *dispatcher; /* NULL: none yet */
     struct spool spool;
+    struct bytes output; /* once the attempt has ended */
     int wakeup, signals, timer;
     int64_t began_ms;
     int64_t kill_ms; /* after a cancel: the end of its grace period */
@@ -329,6 +331,7 @@ static bool report_output(struct supervisor *s)
                              (report->outcome != RUN_SUCCESS && capture_total(capture) > 0);
     const bool is_stored = needs_store && spool_write(&s->spool, capture) && fdatasync(s->spool.fd) == 0;
     capture_report(capture, replicated_bytes(s), is_stored, report);
+    s->output = capture_kept(capture);
     capture_unref(capture); /* the attempt has its own reference */
     return is_stored;
 }
@@ -366,5 +369,6 @@ void supervise(const struct supervision *supervision)
     write_result(&s);
     slot_close(&s.given.files); /* the keeper need not wait for the rest */
     (void)dispatcher_free(s.dispatcher);
+    as_cron_mail(s.output, s.attempt->report.outcome != RUN_SUCCESS);
     session_close();
 }

@@ -1,2 +1,3 @@
 chronos_unit_test(agent_journal SOURCES test_journal.c USES chronos_agent)
 chronos_unit_test(agent_input SOURCES test_input.c USES chronos_agent)
+chronos_unit_test(agent_adoptions SOURCES test_adoptions.c USES chronos_agent)

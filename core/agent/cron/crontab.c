@@ -1,0 +1,190 @@
+#include "agent/cron/crontab.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "agent/cron/replace.h"
+#include "agent/text.h"
+#include "base/file.h"
+
+enum {
+    LINES_MAX = 10 * CRON_INVENTORY_ENTRIES_MAX,
+    SECRETS_SIZE_MAX = 16 << 20,
+    TIME_STEP_S = 2, /* of the coarsest file system */
+};
+
+static void erase(struct buffer *buffer)
+{
+    if (buffer->size > 0)
+        explicit_bzero(buffer->data, buffer->size);
+    buffer_deinit(buffer);
+}
+
+/* --- reading --- */
+
+/* Neighbours often have the same secrets: those of the variables above them. */
+static void keep_secrets(struct crontab *crontab, const struct buffer *values, struct crontab_line *line)
+{
+    struct buffer *secrets = &crontab->secrets;
+    if (values->size == 0)
+        return;
+    if (secrets->size < values->size ||
+        memcmp(secrets->data + secrets->size - values->size, values->data, values->size) != 0)
+        buffer_append(secrets, values->data, values->size);
+    line->secrets_begin = secrets->size - values->size;
+    line->secrets_size = values->size;
+}
+
+static bool keep_line(void *arg, const struct cron_line *read)
+{
+    struct crontab *crontab = arg;
+    if (read->is_refused)
+        return true;
+    struct crontab_line line = {.begin = read->begin, .number = read->number, .entry = read->id, .job = read->job};
+    TEXT_COPY(line.user, read->entry.user);
+    keep_secrets(crontab, &read->masks->values, &line);
+    buffer_append(&crontab->memory, &line, sizeof line);
+    return crontab->memory.failed == STATUS_OK && crontab->secrets.failed == STATUS_OK;
+}
+
+static enum status read_lines(struct crontab *crontab, struct error *err)
+{
+    const time_t now = time(NULL);
+    const enum status status = cron_file_read(crontab->system.root, crontab->path, &crontab->file, err);
+    if (status == STATUS_IO && (crontab->file.note == CRON_NOTE_LINK || crontab->file.note == CRON_NOTE_SPECIAL))
+        return error_set(err, STATUS_NOT_FOUND, "%.200s is not a regular file", crontab->path);
+    if (status != STATUS_OK)
+        return status;
+    if (cron_table_read(&crontab->system, crontab->path, buffer_bytes(&crontab->file.text), keep_line, crontab) !=
+            STATUS_OK ||
+        crontab->memory.failed != STATUS_OK || crontab->secrets.failed != STATUS_OK)
+        return error_set(err, STATUS_TOO_LARGE, "%.200s has too many lines or secrets", crontab->path);
+    crontab->lines = (void *)crontab->memory.data;
+    crontab->count = crontab->memory.size / sizeof *crontab->lines;
+    crontab->is_old = crontab->file.status.st_ctime + TIME_STEP_S < now;
+    return STATUS_OK;
+}
+
+enum status crontab_load(const char *root, const char *path, struct crontab **ret, struct error *err)
+{
+    if (strlen(path) > CRON_PATH_MAX || !cron_path_is_crontab(path))
+        return error_set(err, STATUS_NOT_FOUND, "%.200s is not a crontab", path);
+    struct crontab *crontab = calloc(1, sizeof *crontab);
+    if (crontab == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    TEXT_COPY(crontab->path, path);
+    cron_system_read(root, &crontab->system);
+    buffer_init(&crontab->memory, LINES_MAX * sizeof *crontab->lines);
+    buffer_init(&crontab->secrets, SECRETS_SIZE_MAX);
+    const enum status status = read_lines(crontab, err);
+    if (status == STATUS_OK)
+        *ret = crontab;
+    else
+        crontab_free(crontab);
+    return status;
+}
+
+void crontab_free(struct crontab *crontab)
+{
+    if (crontab == NULL)
+        return;
+    cron_file_deinit(&crontab->file);
+    buffer_deinit(&crontab->memory);
+    erase(&crontab->secrets);
+    free(crontab);
+}
+
+static bool has_same_text(const struct crontab *crontab)
+{
+    struct cron_file file;
+    struct error ignored; /* loading it again reports it */
+    const struct buffer *text = &crontab->file.text;
+    const bool is_same = cron_file_read(crontab->system.root, crontab->path, &file, &ignored) == STATUS_OK &&
+                         file.text.size == text->size &&
+                         (text->size == 0 || memcmp(file.text.data, text->data, text->size) == 0);
+    cron_file_deinit(&file);
+    return is_same;
+}
+
+bool crontab_is_current(const struct crontab *crontab)
+{
+    char path[FILE_PATH_SIZE];
+    struct stat found;
+    return snprintf(path, sizeof path, "%s%s", crontab->system.root, crontab->path) < (int)sizeof path &&
+           lstat(path, &found) == 0 && crontab_is_unchanged(&found, &crontab->file.status) &&
+           (crontab->is_old || has_same_text(crontab));
+}
+
+struct crontab_line *crontab_find_marked(const struct crontab *crontab, const struct id *job)
+{
+    for (size_t i = 0; i < crontab->count; i++)
+        if (memcmp(&crontab->lines[i].job, job, sizeof *job) == 0)
+            return &crontab->lines[i];
+    return NULL;
+}
+
+struct crontab_line *crontab_find_unmarked(const struct crontab *crontab, const struct id *entry)
+{
+    for (size_t i = 0; i < crontab->count; i++)
+        if (memcmp(&crontab->lines[i].entry, entry, sizeof *entry) == 0 && id_is_zero(&crontab->lines[i].job))
+            return &crontab->lines[i];
+    return NULL;
+}
+
+/* --- writing --- */
+
+/* With its newline. */
+static struct bytes line_at(struct bytes text, size_t begin)
+{
+    const char *first = (const char *)text.data + begin, *newline = memchr(first, '\n', text.size - begin);
+    return (struct bytes){first, newline != NULL ? (size_t)(newline - first) + 1 : text.size - begin};
+}
+
+static bool loses_marker(struct bytes line, crontab_restores *restores, void *arg)
+{
+    struct id job;
+    return cron_marker_parse(line, &job) && restores(arg, &job);
+}
+
+bool crontab_text_has_marker(struct bytes text, crontab_restores *restores, void *arg)
+{
+    for (size_t begin = 0; begin < text.size; begin += line_at(text, begin).size)
+        if (loses_marker(line_at(text, begin), restores, arg))
+            return true;
+    return false;
+}
+
+static void rewrite(const struct crontab *crontab, crontab_restores *restores, void *arg, struct buffer *out)
+{
+    const struct bytes text = buffer_bytes(&crontab->file.text);
+    char marker[CRON_MARKER_SIZE + 1];
+    for (size_t begin = 0, index = 0; begin < text.size;) {
+        const struct bytes line = line_at(text, begin);
+        const struct crontab_line *known =
+            index < crontab->count && crontab->lines[index].begin == begin ? &crontab->lines[index++] : NULL;
+        size_t cut = 0;
+        if (loses_marker(line, restores, arg))
+            cut = known != NULL && crontab_find_unmarked(crontab, &known->entry) != NULL ? line.size : CRON_MARKER_SIZE;
+        if (known != NULL && !id_is_zero(&known->new_job)) {
+            cron_marker_format(&known->new_job, marker);
+            buffer_append_string(out, marker);
+        }
+        buffer_append(out, (const char *)line.data + cut, line.size - cut);
+        begin += line.size;
+    }
+}
+
+enum status crontab_store(const struct crontab *crontab, crontab_restores *restores, void *arg,
+                          const struct clock *clock, int64_t latest_ms, int64_t *ret_ms, struct error *err)
+{
+    struct buffer text;
+    buffer_init(&text, CRON_FILE_SIZE_MAX + crontab->count * CRON_MARKER_SIZE);
+    rewrite(crontab, restores, arg, &text);
+    const struct replacement replacement = {crontab->system.root, crontab->path, &crontab->file,
+                                            buffer_bytes(&text),  clock,         latest_ms};
+    const enum status status = text.failed != STATUS_OK ? error_set(err, STATUS_NO_MEMORY, "out of memory")
+                                                        : crontab_replace(&replacement, ret_ms, err);
+    erase(&text);
+    return status;
+}

@@ -1,0 +1,48 @@
+/* A crontab in memory, with its lines and their secrets; and its text with markers added or removed. Blocks. */
+#ifndef CHRONOS_AGENT_CRON_CRONTAB_H
+#define CHRONOS_AGENT_CRON_CRONTAB_H
+
+#include "base/clock.h"
+#include "cron/table.h"
+
+struct crontab_line {
+    size_t begin; /* offset in the text */
+    uint32_t number;
+    struct id entry;
+    struct id job;     /* of its marker; zero: cron runs the line */
+    struct id new_job; /* for crontab_store; zero: no new marker */
+    bool is_offered;   /* for the caller */
+    char user[CRON_USER_MAX + 1];
+    size_t secrets_begin, secrets_size; /* in `secrets`, as the values of struct cron_masks */
+};
+
+struct crontab {
+    char path[CRON_PATH_MAX + 1];
+    struct cron_system system;
+    struct cron_file file;
+    struct crontab_line *lines; /* in the order of the file; in `memory` */
+    size_t count;
+    struct buffer memory, secrets;
+    bool is_old; /* when it was read; so any later change gives it another time */
+};
+
+/* NOT_FOUND: the path has no regular file, or is not that of a crontab. */
+must_use enum status crontab_load(const char *root, const char *path, struct crontab **ret, struct error *err);
+void crontab_free(struct crontab *crontab); /* accepts NULL; erases the secrets */
+/* False: the file may have changed. */
+bool crontab_is_current(const struct crontab *crontab);
+
+/* NULL: none. */
+struct crontab_line *crontab_find_marked(const struct crontab *crontab, const struct id *job);
+struct crontab_line *crontab_find_unmarked(const struct crontab *crontab, const struct id *entry);
+
+/* Says which markers go. */
+typedef bool crontab_restores(void *arg, const struct id *job);
+/* Whether the text has such a marker, also on a line that is no longer valid. */
+bool crontab_text_has_marker(struct bytes text, crontab_restores *restores, void *arg);
+/* Replaces the file by its text with the new markers, and without those that go. If such a line has come back already,
+ * its comment goes as a whole: cron would run the command twice. The rest is as for crontab_replace. */
+must_use enum status crontab_store(const struct crontab *crontab, crontab_restores *restores, void *arg,
+                                   const struct clock *clock, int64_t latest_ms, int64_t *ret_ms, struct error *err);
+
+#endif

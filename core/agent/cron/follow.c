@@ -1,0 +1,170 @@
+/* What the crontab says about a job: after a crash, once a minute, and before each start. */
+#include "agent/cron/adoptions_internal.h"
+
+#include <stdio.h>
+
+#include "agent/cron/secrets.h"
+
+/* NULL: the file or the line is missing. Valid until the next find_place. */
+struct place {
+    const struct crontab *crontab;
+    const struct crontab_line *marked, *unmarked;
+};
+
+void follow_unload(struct adoptions *adoptions, bool keeps_old)
+{
+    for (uint32_t i = 0; i < LOADED_MAX; i++) {
+        if (keeps_old && adoptions->loaded[i] != NULL && adoptions->loaded[i]->is_old)
+            continue;
+        crontab_free(adoptions->loaded[i]);
+        adoptions->loaded[i] = NULL;
+    }
+}
+
+static enum status load(struct adoptions *adoptions, const char *path, const struct crontab **ret, struct error *err)
+{
+    struct crontab **slot = NULL;
+    for (uint32_t i = 0; i < LOADED_MAX; i++)
+        if (adoptions->loaded[i] != NULL && strcmp(adoptions->loaded[i]->path, path) == 0)
+            slot = &adoptions->loaded[i];
+    if (slot == NULL || !crontab_is_current(*slot)) {
+        slot = slot != NULL ? slot : &adoptions->loaded[adoptions->next_loaded++ % LOADED_MAX];
+        crontab_free(*slot);
+        *slot = NULL;
+        if (crontab_load(adoptions->config.root, path, slot, err) != STATUS_OK)
+            return err->code;
+    }
+    *ret = *slot;
+    return STATUS_OK;
+}
+
+static enum status find_place(struct adoptions *adoptions, const struct adoption *adoption, struct place *ret,
+                              struct error *err)
+{
+    *ret = (struct place){0};
+    const enum status status = load(adoptions, adoption->path, &ret->crontab, err);
+    if (status != STATUS_OK)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    ret->marked = crontab_find_marked(ret->crontab, &adoption->job);
+    ret->unmarked = crontab_find_unmarked(ret->crontab, &adoption->entry);
+    if (ret->unmarked == NULL && ret->marked != NULL) /* an edit of a variable changes the ids */
+        ret->unmarked = crontab_find_unmarked(ret->crontab, &ret->marked->entry);
+    return STATUS_OK;
+}
+
+static bool is_ours(const struct place *place)
+{
+    return place->marked != NULL && place->unmarked == NULL;
+}
+
+/* --- stages --- */
+
+static void describe_loss(const struct adoption *adoption, const struct place *place, char out[ADOPTION_TEXT_SIZE])
+{
+    (void)snprintf(out, ADOPTION_TEXT_SIZE,
+                   place->unmarked != NULL ? "the line is back in %.150s, and cron runs it"
+                                           : "the marked line is gone from %.150s",
+                   adoption->path);
+}
+
+static bool is_job(void *arg, const struct id *job)
+{
+    return id_compare(arg, job) == 0;
+}
+
+static bool has_marker(struct adoption *adoption, const struct place *place)
+{
+    return place->marked != NULL ||
+           (place->crontab != NULL &&
+            crontab_text_has_marker(buffer_bytes(&place->crontab->file.text), is_job, &adoption->job));
+}
+
+/* With an intent, a crash has cut the adoption after its rename. Without one, the marker is older than the record. */
+static void follow(struct adoptions *adoptions, struct adoption *adoption, const struct place *place)
+{
+    char text[ADOPTION_TEXT_SIZE];
+    const enum adoption_stage stage = adoption->state.stage;
+    if (stage == ADOPTION_RELEASING) {
+        if (!has_marker(adoption, place))
+            adoption_move(adoptions, adoption, ADOPTION_RELEASED, "");
+    } else if (stage != ADOPTION_ACTIVE && is_ours(place)) {
+        adoption->state.since_ms = adoption->intent_ms != 0 ? adoption->intent_ms : adoptions_now_ms(adoptions);
+        adoption_move(adoptions, adoption, ADOPTION_ACTIVE, "");
+    } else if (!is_ours(place) && (stage != ADOPTION_PENDING || place->marked != NULL)) {
+        describe_loss(adoption, place, text);
+        adoption_move(adoptions, adoption, ADOPTION_STOOD_DOWN, text);
+    }
+}
+
+void follow_file(struct adoptions *adoptions, struct adoption *adoption)
+{
+    struct place place;
+    struct error ignored; /* each start and each edit reports it */
+    if (adoption->state.stage != ADOPTION_FAILED && adoption->state.stage != ADOPTION_RELEASED &&
+        find_place(adoptions, adoption, &place, &ignored) == STATUS_OK)
+        follow(adoptions, adoption, &place);
+}
+
+/* --- the start of an attempt --- */
+
+static enum status check(struct adoptions *adoptions, struct adoption *adoption, struct place *ret, struct error *err)
+{
+    char text[ADOPTION_TEXT_SIZE];
+    const enum adoption_stage stage = adoption != NULL ? adoption->state.stage : ADOPTION_NONE;
+    if (stage != ADOPTION_ACTIVE && stage != ADOPTION_RELEASING && stage != ADOPTION_STOOD_DOWN)
+        return error_set(err, STATUS_CONFLICT, "the line of this job is not adopted on this host");
+    if (find_place(adoptions, adoption, ret, err) != STATUS_OK)
+        return err->code;
+    follow(adoptions, adoption, ret);
+    if (is_ours(ret))
+        return STATUS_OK;
+    describe_loss(adoption, ret, text);
+    return error_set(err, STATUS_CONFLICT, "%s", text);
+}
+
+enum status adoptions_check(struct adoptions *adoptions, const struct id *job, struct error *err)
+{
+    struct place place;
+    return check(adoptions, ledger_find(&adoptions->ledger, job), &place, err);
+}
+
+static enum status prepare(struct adoptions *adoptions, struct adoption *adoption, struct adopted_start *start,
+                           struct error *err)
+{
+    struct place place = {0};
+    const struct run_assignment *assignment = &start->assignment;
+    const enum status status = check(adoptions, adoption, &place, err);
+    if (status != STATUS_OK || place.marked == NULL)
+        return status;
+    if ((assignment->trigger == TRIGGER_SCHEDULE || assignment->trigger == TRIGGER_CATCHUP) &&
+        assignment->scheduled_ms <= adoption->state.since_ms)
+        return error_set(err, STATUS_CONFLICT, "cron had the line at that time");
+    /* The job may name another user since its adoption, but it still gets the secrets of this one. */
+    const struct crontab_line *line = place.marked;
+    if (!allowed_has(&adoptions->config.settings->users, line->user))
+        return error_set(err, STATUS_FORBIDDEN, "agent.yaml does not allow %s, the user of the line", line->user);
+    const struct bytes secrets = {line->secrets_size > 0 ? place.crontab->secrets.data + line->secrets_begin : NULL,
+                                  line->secrets_size};
+    return cron_secrets_fill(secrets, &start->assignment, &start->memory, err);
+}
+
+enum status adoptions_prepare(struct adoptions *adoptions, const struct run_assignment *assignment,
+                              struct adopted_start *ret, struct error *err)
+{
+    struct adoption *adoption = ledger_find(&adoptions->ledger, &assignment->job_id);
+    struct adopted_start start = {.is_adopted = adoption != NULL, .assignment = *assignment};
+    buffer_init(&start.memory, 2 * RUN_ASSIGNMENT_MAX);
+    const enum status status = adoption != NULL ? prepare(adoptions, adoption, &start, err) : STATUS_OK;
+    if (status == STATUS_OK)
+        *ret = start;
+    else
+        adopted_start_deinit(&start);
+    return status;
+}
+
+void adopted_start_deinit(struct adopted_start *start)
+{
+    if (start->memory.size > 0)
+        explicit_bzero(start->memory.data, start->memory.size);
+    buffer_deinit(&start->memory);
+}

@@ -1,0 +1,44 @@
+/* The file `adoptions` of the data directory: one record for each adopted job. It has no secret. Blocks.
+ *
+ * Little-endian: a u32 CRC-32C of the rest, then each record as a blob, to which later versions may append fields. */
+#ifndef CHRONOS_AGENT_CRON_LEDGER_H
+#define CHRONOS_AGENT_CRON_LEDGER_H
+
+#include "agent/cron/adoptions.h"
+#include "base/file.h"
+#include "cron/inventory.h"
+
+enum { LEDGER_RECORDS_MAX = 4096 };
+
+struct adoption {
+    struct id job, entry;
+    uint8_t digest[CRON_DIGEST_SIZE];
+    char path[CRON_PATH_MAX + 1];
+    struct adoption_state state;
+    int64_t intent_ms;   /* PENDING: a rename may have happened in the minute of this time; 0: none has */
+    int64_t restored_ms; /* RELEASED: when cron got the line back; 0: its comment stays */
+    bool is_forgotten;   /* the copy is erased */
+    int64_t failed_ms;   /* of the last try to release it; not stored */
+};
+
+struct ledger {
+    char path[FILE_PATH_SIZE];
+    struct buffer memory;
+    bool is_dirty; /* the caller sets it after a change of a record */
+};
+
+/* A missing or damaged file gives an empty ledger. Call ledger_deinit in any case. */
+must_use enum status ledger_load(struct ledger *ledger, const char *data_dir, struct error *err);
+void ledger_deinit(struct ledger *ledger);
+/* Makes the records durable, if they have changed. */
+must_use enum status ledger_sync(struct ledger *ledger, struct error *err);
+
+/* Adding and removing move the records. */
+size_t ledger_count(const struct ledger *ledger);
+struct adoption *ledger_at(const struct ledger *ledger, size_t index);
+struct adoption *ledger_find(const struct ledger *ledger, const struct id *job); /* NULL: none */
+/* If the ledger is full, a forgotten record of a released job makes way. NULL: there is none, or no memory. */
+struct adoption *ledger_add(struct ledger *ledger, const struct id *job);
+void ledger_remove(struct ledger *ledger, struct adoption *adoption); /* the last record takes its place */
+
+#endif

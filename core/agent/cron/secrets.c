@@ -1,0 +1,104 @@
+#include "agent/cron/secrets.h"
+
+#include <stdio.h>
+
+#include "base/json.h"
+#include "cron/masks.h"
+
+#define MASK_BEGIN "${cron:"
+#define VARIABLE_NAME "_chronos_cron_%u" /* the names of a crontab may have any character */
+
+static const char *after(const char *text)
+{
+    return text + strlen(text) + 1;
+}
+
+static bool find_secret(struct bytes secrets, struct bytes name, unsigned *ret_index)
+{
+    *ret_index = 0;
+    for (size_t at = 0; at < secrets.size; ++*ret_index) {
+        const char *own = (const char *)secrets.data + at;
+        if (strlen(own) == name.size && memcmp(own, name.data, name.size) == 0)
+            return true;
+        at += (size_t)(after(after(own)) - own);
+    }
+    return false;
+}
+
+static enum status refer(struct bytes secrets, const char *text, struct buffer *out, struct error *err)
+{
+    for (size_t size; *text != '\0'; text += size) {
+        unsigned index;
+        size = cron_mask_size(text);
+        if (size == 0) {
+            size = strncmp(text, "$${", 3) == 0 ? 3 : 1;
+            buffer_append(out, text, size);
+        } else if (find_secret(secrets, (struct bytes){text + strlen(MASK_BEGIN), size - strlen(MASK_BEGIN "}")},
+                               &index)) {
+            buffer_appendf(out, "${var:" VARIABLE_NAME "}", index);
+        } else {
+            return error_set(err, STATUS_NOT_FOUND, "the line has no secret for %.*s; edit the job", (int)size, text);
+        }
+    }
+    return out->failed == STATUS_OK ? STATUS_OK : error_set(err, out->failed, "the job is too large");
+}
+
+static enum status refer_within(struct bytes secrets, cJSON *value, struct error *err)
+{
+    cJSON *member;
+    cJSON_ArrayForEach(member, value)
+        if (refer_within(secrets, member, err) != STATUS_OK)
+            return err->code;
+    if (!cJSON_IsString(value) || strstr(value->valuestring, MASK_BEGIN) == NULL)
+        return STATUS_OK;
+    struct buffer text;
+    buffer_init(&text, RUN_ASSIGNMENT_MAX);
+    enum status status = refer(secrets, value->valuestring, &text, err);
+    if (status == STATUS_OK && cJSON_SetValuestring(value, text.data) == NULL)
+        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+    buffer_deinit(&text);
+    return status;
+}
+
+static void add_variables(struct bytes secrets, struct buffer *out)
+{
+    char name[32];
+    unsigned index = 0;
+    for (size_t at = 0; at < secrets.size; index++) {
+        const char *own = (const char *)secrets.data + at;
+        (void)snprintf(name, sizeof name, VARIABLE_NAME, index);
+        run_assignment_add_variable(out, name, ASSIGNED_SECRET, after(own));
+        at += (size_t)(after(after(own)) - own);
+    }
+}
+
+static enum status write_assignment(struct bytes secrets, const cJSON *config, struct run_assignment *assignment,
+                                    struct buffer *memory, struct error *err)
+{
+    char *text = cJSON_PrintUnformatted(config);
+    if (text == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    buffer_append_string(memory, text);
+    cJSON_free(text);
+    const size_t config_size = memory->size;
+    add_variables(secrets, memory);
+    buffer_append(memory, assignment->variables.data, assignment->variables.size);
+    if (memory->failed != STATUS_OK)
+        return error_set(err, memory->failed, "the job is too large");
+    assignment->config = (struct bytes){memory->data, config_size};
+    assignment->variables = (struct bytes){memory->data + config_size, memory->size - config_size};
+    return STATUS_OK;
+}
+
+enum status cron_secrets_fill(struct bytes secrets, struct run_assignment *assignment, struct buffer *memory,
+                              struct error *err)
+{
+    cJSON *config = NULL;
+    enum status status = json_parse(assignment->config.data, assignment->config.size, &config, err);
+    if (status == STATUS_OK)
+        status = refer_within(secrets, config, err);
+    if (status == STATUS_OK)
+        status = write_assignment(secrets, config, assignment, memory, err);
+    cJSON_Delete(config);
+    return status;
+}

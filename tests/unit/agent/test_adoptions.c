@@ -1,0 +1,437 @@
+/* Adoption and release on the files of a folder, with a clock that the test sets. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "agent/cron/handover.h"
+#include "agent/cron/ledger.h"
+
+#define TAB "/etc/cron.d/tab"
+#define FIRST "\t* * * * * root first --password=tiger-lily\n"
+#define SECOND "5 4 * * * root second\n"
+#define HEAD "# \xff\nDB_PASSWORD=${env:X}\n"
+#define TEXT HEAD FIRST SECOND
+#define MARK_1 "#chronos:job_00000000000000000000000001: "
+#define MARK_2 "#chronos:job_00000000000000000000000002: "
+
+static const int64_t MINUTE_MS = 4000000020000; /* later than each real file */
+static const struct id job_1 = {{[15] = 1}}, job_2 = {{[15] = 2}};
+
+static char root[64];
+static struct settings settings;
+static struct inventory inventory;
+static struct adoptions *adoptions;
+static struct error err;
+static int64_t now_ms;
+static void (*with_draft)(void); /* called once, just before the rename */
+
+static const char *at(const char *path)
+{
+    static char paths[2][256];
+    static unsigned next;
+    (void)snprintf(paths[++next % 2], sizeof *paths, "%s%s", root, path);
+    return paths[next % 2];
+}
+
+static int64_t wall_ms(void *arg)
+{
+    void (*call)(void) = with_draft;
+    (void)arg;
+    if (call != NULL && access(at("/etc/cron.d/.chronos-draft"), F_OK) == 0) {
+        with_draft = NULL;
+        call();
+    }
+    return now_ms;
+}
+
+static void put(const char *path, const char *text)
+{
+    assert_int_equal(file_write_atomic(at(path), text, strlen(text), 0644, &err), STATUS_OK);
+}
+
+static void expect_text(const char *text)
+{
+    struct buffer found;
+    buffer_init(&found, 4096);
+    assert_int_equal(file_read(at(TAB), &found, &err), STATUS_OK);
+    assert_string_equal(found.data, text);
+    assert_int_equal(access(at("/etc/cron.d/.chronos-draft"), F_OK), -1);
+    buffer_deinit(&found);
+}
+
+static void expect_stage(const struct id *job, enum adoption_stage stage, const char *part_of_text)
+{
+    const struct adoption_state state = adoptions_look(adoptions, job);
+    if (state.stage != stage || strstr(state.text, part_of_text) == NULL)
+        fail_msg("stage %d: %s", state.stage, state.text);
+}
+
+static bool allows_user(const void *arg, const char *user)
+{
+    return allowed_has(arg, user);
+}
+
+static void scan(void)
+{
+    const struct cron_scan_options options = {
+        .root = root, .allows_adoption = true, .allows_user = allows_user, .arg = &settings.users};
+    buffer_clear(&inventory.bytes);
+    assert_int_equal(cron_scan(&options, &inventory.bytes), STATUS_OK);
+    inventory.is_known = true;
+}
+
+static void restart(void)
+{
+    static const struct clock clock = {.wall_ms = wall_ms};
+    const struct adoptions_config config = {
+        .data_dir = root, .root = root, .settings = &settings, .inventory = &inventory, .clock = &clock};
+    adoptions_close(adoptions);
+    assert_int_equal(adoptions_open(&config, &adoptions, &err), STATUS_OK);
+}
+
+static void work_at(int minute, int second)
+{
+    now_ms = MINUTE_MS + minute * HANDOVER_MINUTE_MS + second * 1000;
+    assert_true(adoptions_work(adoptions) > now_ms);
+}
+
+/* The entry with that index in the inventory; `path` NULL: its own. */
+static enum status try_order(const struct id *job, int index, const char *path)
+{
+    struct cron_inventory_reader reader = cron_inventory_reader_of(buffer_bytes(&inventory.bytes));
+    struct cron_item item;
+    char text[ID_TEXT_SIZE];
+    do
+        assert_true(cron_inventory_next(&reader, &item));
+    while (index-- > 0);
+    const struct id entry = cron_entry_id(item.entry_bytes);
+    id_format(CRON_ENTRY_PREFIX, &entry, text);
+    const struct adoption_order order = {
+        *job, {text, strlen(text)}, {item.place.file_digest, CRON_DIGEST_SIZE}, path != NULL ? path : item.place.path};
+    return adoptions_order(adoptions, &order, &err);
+}
+
+static void order(const struct id *job, int index)
+{
+    assert_int_equal(try_order(job, index, NULL), STATUS_OK);
+}
+
+static void adopt_first(void)
+{
+    order(&job_1, 0);
+    work_at(0, 20);
+    expect_text(HEAD MARK_1 FIRST SECOND);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    strcpy(root, "/tmp/chronos-adoptions-XXXXXX");
+    assert_non_null(mkdtemp(root));
+    assert_int_equal(directory_make(at("/etc/cron.d"), 0755, &err), STATUS_OK);
+    put("/etc/passwd", "root:x:0:0::/root:/bin/sh\n");
+    put(TAB, TEXT);
+    settings_init(&settings);
+    settings.allows_adopt = true;
+    settings.users = (struct allowed){{"root"}, 1};
+    inventory_init(&inventory);
+    now_ms = MINUTE_MS;
+    adoptions = NULL;
+    scan();
+    restart();
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    adoptions_close(adoptions);
+    inventory_deinit(&inventory);
+    return directory_remove_tree(root, &err);
+}
+
+/* --- the handover --- */
+
+static void lines_change_hands_between_seconds_10_and_45(void **state)
+{
+    struct stat before, after;
+    char value[8] = "";
+    (void)state;
+    const bool has_attributes = setxattr(at(TAB), "user.note", "kept", 4, 0) == 0;
+    assert_int_equal(chmod(at(TAB), 0640) | stat(at(TAB), &before), 0);
+    order(&job_1, 0);
+    order(&job_2, 1);
+    work_at(0, 9);
+    work_at(0, 45);
+    expect_text(TEXT);
+    work_at(1, 10);
+    expect_text(HEAD MARK_1 FIRST MARK_2 SECOND);
+    expect_stage(&job_2, ADOPTION_ACTIVE, "");
+    assert_int_equal(adoptions_look(adoptions, &job_1).since_ms, now_ms);
+    assert_int_equal(stat(at(TAB), &after), 0);
+    assert_true(after.st_mode == before.st_mode && after.st_mtime != before.st_mtime);
+    assert_true(!has_attributes || (getxattr(at(TAB), "user.note", value, 7) == 4 && strcmp(value, "kept") == 0));
+
+    adoptions_release(adoptions, &job_1, true);
+    work_at(1, 50);
+    assert_int_equal(adoptions_check(adoptions, &job_1, &err), STATUS_OK);
+    work_at(2, 44);
+    expect_text(HEAD FIRST MARK_2 SECOND);
+    expect_stage(&job_1, ADOPTION_RELEASED, "");
+    adoptions_release(adoptions, &job_2, false);
+    adoptions_forget(adoptions, &job_2);
+    work_at(3, 20);
+    expect_text(HEAD FIRST MARK_2 SECOND);
+}
+
+static void stall(void)
+{
+    now_ms += 30 * 1000;
+}
+
+static void a_slow_write_waits_for_the_next_minute(void **state)
+{
+    (void)state;
+    order(&job_1, 0);
+    with_draft = stall;
+    work_at(0, 20);
+    expect_text(TEXT);
+    work_at(1, 10);
+    expect_stage(&job_1, ADOPTION_ACTIVE, "");
+}
+
+static void save_ledger(void)
+{
+    assert_int_equal(file_copy(at("/adoptions"), at("/saved"), &err), STATUS_OK);
+}
+
+static void the_file_decides_after_a_crash(void **state)
+{
+    (void)state;
+    with_draft = save_ledger;
+    adopt_first();
+    const int64_t since_ms = now_ms;
+    now_ms += 5 * HANDOVER_MINUTE_MS;
+    assert_int_equal(file_copy(at("/saved"), at("/adoptions"), &err), STATUS_OK);
+    restart();
+    expect_stage(&job_1, ADOPTION_ACTIVE, "");
+    assert_int_equal(adoptions_look(adoptions, &job_1).since_ms, since_ms);
+
+    put(TAB, TEXT);
+    put("/etc/cron.d/.chronos-draft", "half");
+    restart();
+    expect_stage(&job_1, ADOPTION_PENDING, "");
+    expect_text(TEXT);
+    work_at(6, 10);
+    assert_int_equal(adoptions_look(adoptions, &job_1).since_ms, now_ms);
+
+    put("/adoptions", "damaged");
+    restart();
+    expect_stage(&job_1, ADOPTION_NONE, "");
+    order(&job_1, 0);
+    expect_stage(&job_1, ADOPTION_ACTIVE, "");
+}
+
+/* --- refusals --- */
+
+static void expect_refusal(int index, const char *path, const char *reason)
+{
+    assert_int_equal(try_order(&job_1, index, path), STATUS_OK);
+    now_ms += HANDOVER_MINUTE_MS;
+    work_at((int)((now_ms - MINUTE_MS) / HANDOVER_MINUTE_MS), 20);
+    expect_stage(&job_1, ADOPTION_FAILED, reason);
+    assert_int_equal(adoptions_check(adoptions, &job_1, &err), STATUS_CONFLICT);
+}
+
+static void the_host_has_the_last_word(void **state)
+{
+    (void)state;
+    settings.allows_adopt = false;
+    expect_refusal(0, NULL, "allow_adopt");
+    settings.allows_adopt = true;
+    settings.users.count = 0;
+    expect_refusal(0, NULL, "does not allow the user");
+    settings.users.count = 1;
+    put("/etc/other", TEXT);
+    expect_refusal(0, "/etc/other", "does not name a line of a crontab");
+    expect_refusal(0, "/etc/cron.d/../other", "does not name a line of a crontab");
+    put("/etc/cron.d/twin", TEXT);
+    expect_refusal(0, "/etc/cron.d/twin", "does not offer");
+    put(TAB, TEXT "\n");
+    expect_refusal(0, NULL, "changed since the preview");
+    put(TAB, TEXT);
+    assert_int_equal(chmod(at(TAB), 0666), 0);
+    expect_refusal(0, NULL, "mode");
+    expect_text(TEXT);
+}
+
+static void no_link_is_followed(void **state)
+{
+    (void)state;
+    assert_int_equal(rename(at(TAB), at("/etc/real")), 0);
+    assert_int_equal(symlink("../real", at(TAB)), 0);
+    expect_refusal(0, NULL, "not a regular file");
+    assert_int_equal(rename(at("/etc/real"), at(TAB)), 0);
+    assert_int_equal(rename(at("/etc/cron.d"), at("/etc/real")), 0);
+    assert_int_equal(symlink("real", at("/etc/cron.d")), 0);
+    expect_refusal(0, NULL, "cron.d is a link");
+    expect_text(TEXT);
+}
+
+static void edit_by_rename(void)
+{
+    put(TAB, TEXT "# new\n");
+}
+
+static void edit_in_place(void)
+{
+    FILE *file = fopen(at(TAB), "a");
+    assert_non_null(file);
+    assert_true(fputs("# more\n", file) >= 0 && fclose(file) == 0);
+}
+
+static void an_edit_of_the_last_moment_stays(void **state)
+{
+    (void)state;
+    void (*const edits[])(void) = {edit_by_rename, edit_in_place};
+    const char *const texts[] = {TEXT "# new\n", TEXT "# new\n# more\n"};
+    for (int i = 0; i < 2; i++) {
+        scan();
+        order(&job_1, 0);
+        with_draft = edits[i];
+        work_at(i, 20);
+        work_at(i, 21);
+        expect_text(texts[i]);
+        expect_stage(&job_1, ADOPTION_FAILED, "changed since the preview");
+    }
+}
+
+/* A limit of the file size stands in for a full disk. */
+static void work_without_space(int minute)
+{
+    struct rlimit before;
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
+    (void)signal(SIGXFSZ, SIG_IGN);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){20, before.rlim_max}), 0);
+    work_at(minute, 20);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
+}
+
+static void a_failed_write_leaves_the_line_where_it_is(void **state)
+{
+    (void)state;
+    order(&job_1, 0);
+    work_without_space(-1);
+    expect_stage(&job_1, ADOPTION_FAILED, "too large");
+    expect_text(TEXT);
+    adopt_first();
+    adoptions_release(adoptions, &job_1, true);
+    work_without_space(1);
+    expect_stage(&job_1, ADOPTION_RELEASING, "cannot write the new file");
+    assert_int_equal(adoptions_check(adoptions, &job_1, &err), STATUS_OK);
+    work_at(2, 10);
+    expect_text(TEXT);
+}
+
+static void the_records_have_a_limit(void **state)
+{
+    (void)state;
+    struct id job = {{1}};
+    for (uint32_t i = 0; i <= LEDGER_RECORDS_MAX; i++) {
+        store_le32(job.bytes + 1, i);
+        assert_int_equal(try_order(&job, 0, NULL), i < LEDGER_RECORDS_MAX ? STATUS_OK : STATUS_TOO_MANY);
+    }
+    adoptions_forget(adoptions, &(struct id){{1}});
+    order(&job, 0);
+}
+
+/* --- others change the file --- */
+
+static void a_job_stands_down_and_continues(void **state)
+{
+    (void)state;
+    const char *const texts[] = {TEXT, HEAD SECOND, HEAD MARK_1 FIRST SECOND FIRST};
+    const char *const reasons[] = {"is back", "is gone", "is back"};
+    adopt_first();
+    for (int i = 0; i < 3; i++) {
+        put(TAB, HEAD MARK_1 FIRST SECOND);
+        assert_int_equal(adoptions_check(adoptions, &job_1, &err), STATUS_OK);
+        put(TAB, texts[i]);
+        assert_int_equal(adoptions_check(adoptions, &job_1, &err), STATUS_CONFLICT);
+        expect_stage(&job_1, ADOPTION_STOOD_DOWN, reasons[i]);
+    }
+    adoptions_release(adoptions, &job_1, true);
+    work_at(1, 20);
+    expect_text(HEAD SECOND FIRST);
+}
+
+static void a_marker_that_an_editor_brings_back_goes_again(void **state)
+{
+    (void)state;
+    adopt_first();
+    adoptions_forget(adoptions, &job_1);
+    work_at(1, 20);
+    expect_text(TEXT);
+    restart();
+    put(TAB, HEAD MARK_1 FIRST MARK_2 SECOND);
+    work_at(2, 20);
+    expect_text(HEAD FIRST MARK_2 SECOND);
+}
+
+/* --- starts --- */
+
+static enum status prepare(const char *config, int64_t due_ms, struct adopted_start *ret)
+{
+    const struct run_assignment assignment = {
+        .job_id = job_1, .trigger = TRIGGER_SCHEDULE, .scheduled_ms = due_ms, .config = {config, strlen(config)}};
+    return adoptions_prepare(adoptions, &assignment, ret, &err);
+}
+
+static void a_start_gets_the_secrets_of_its_line(void **state)
+{
+    static const char filled[] = "{\"a\":[\"${var:_chronos_cron_0} $${cron:1}\"]}";
+    const int64_t due_ms = MINUTE_MS + HANDOVER_MINUTE_MS;
+    struct adopted_start start;
+    (void)state;
+    adopt_first();
+    put(TAB, "DB_PASSWORD=rotated\n" MARK_1 "* * * * * root first\n");
+    assert_int_equal(prepare("{\"a\": [\"${cron:DB_PASSWORD} $${cron:1}\"]}", due_ms, &start), STATUS_OK);
+    assert_true(start.is_adopted && start.assignment.config.size == strlen(filled));
+    assert_memory_equal(start.assignment.config.data, filled, strlen(filled));
+    assert_memory_equal(start.assignment.variables.data, "_chronos_cron_0\0srotated", 25);
+    adopted_start_deinit(&start);
+    assert_int_equal(prepare("{\"a\": \"${cron:OTHER}\"}", due_ms, &start), STATUS_NOT_FOUND);
+    assert_int_equal(prepare("{}", MINUTE_MS, &start), STATUS_CONFLICT);
+    settings.users.count = 0;
+    assert_int_equal(prepare("{}", due_ms, &start), STATUS_FORBIDDEN);
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(lines_change_hands_between_seconds_10_and_45),
+        CASE(a_slow_write_waits_for_the_next_minute),
+        CASE(the_file_decides_after_a_crash),
+        CASE(the_host_has_the_last_word),
+        CASE(no_link_is_followed),
+        CASE(an_edit_of_the_last_moment_stays),
+        CASE(a_failed_write_leaves_the_line_where_it_is),
+        CASE(the_records_have_a_limit),
+        CASE(a_job_stands_down_and_continues),
+        CASE(a_marker_that_an_editor_brings_back_goes_again),
+        CASE(a_start_gets_the_secrets_of_its_line),
+    };
+    log_set_lowest(LOG_LEVEL_ERROR);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
