@@ -165,8 +165,11 @@ exit 0
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %preun agent
-if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
-  systemctl --no-reload disable --now chronos-agent.service || :
+if [ "$1" -eq 0 ]; then
+  # While the agent runs, so that no minute is lost; and again for a line that it has adopted meanwhile.
+  /usr/lib/chronos/chronos-agent release --all || exit 1
+  [ ! -d /run/systemd/system ] || systemctl --no-reload disable --now chronos-agent.service || :
+  /usr/lib/chronos/chronos-agent release --all >/dev/null
 fi
 
 %postun agent

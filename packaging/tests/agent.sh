@@ -13,8 +13,11 @@ try_agent() {
     check "agent: a home directory, /tmp and the PAM session" at_home
     check "agent: no privilege on the network" no_privilege
     check "agent: restart during a run" outlives web-1 inside systemctl restart chronos-agent
+    mark_line
     check "agent: upgrade during a run" outlives web-1 apt_get install --reinstall chronos-agent chronos-common
+    check "agent: an upgrade keeps adopted lines" is_marked
     check "agent: remove, install again" agent_removed
+    check "agent: remove restores adopted lines" is_restored
     check "agent: purge beside a node" agent_purged
     check "agent: join --local" join_locally
     check "agent: purge after the node" both_purged
@@ -117,6 +120,11 @@ outlives() {
         run=$(ctl execution list --job "$job" -o name) && says "went on" ctl execution output "$run" &&
         says /chronos-agent-runs.service/ ctl execution output "$run" && [ "$(inside cat "/tmp/$job.starts" | wc -l)" = 1 ]
 }
+
+# The marker alone says that a line is adopted.
+mark_line() { inside sh -c 'mkdir -p /etc/cron.d && echo "#chronos:job_01jq8z00000000000000000001: 0 0 1 1 * root true" >/etc/cron.d/adopted'; }
+is_marked() { inside grep -q '^#chronos:' /etc/cron.d/adopted; }
+is_restored() { [ "$(inside cat /etc/cron.d/adopted)" = "0 0 1 1 * root true" ] && inside rm /etc/cron.d/adopted; }
 
 agent_is_gone() { ! inside systemctl is-active -q chronos-agent chronos-agent-runs && ! inside test -e /usr/lib/chronos/chronos-agent; }
 

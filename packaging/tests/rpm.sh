@@ -48,8 +48,8 @@ install_and_run() {
 an_agent() {
     inside sh -c 'rpm -i --excludedocs /packages/chronos-agent-*.rpm && cat >/etc/pam.d/chronos' <packaging/pam/debian/chronos &&
         inside chronos agent join --local --name here >/dev/null && says "I am chronos-jobs" on_host here who 'echo "I am $(id -un)"' &&
-        outlives here inside sh -c 'rpm -U --force --excludedocs /packages/chronos-agent-*.rpm' &&
-        inside rpm -e chronos-agent 2>/dev/null && agent_is_gone
+        mark_line && outlives here inside sh -c 'rpm -U --force --excludedocs /packages/chronos-agent-*.rpm' &&
+        is_marked && inside rpm -e chronos-agent >/dev/null 2>&1 && agent_is_gone && is_restored
 }
 replace_and_remove() {
     inside systemctl stop chronos-2 chronos-3

@@ -33,5 +33,7 @@ chronos_agent_for: {}
 chronos_agent_users: [chronos-jobs]
 chronos_agent_executors: [shell]
 chronos_agent_config: {}
+# Whether the cluster may adopt the crontab lines of those users.
+chronos_agent_allow_adopt: false
 # A token of `chronosctl host token create`. Empty: the role makes one on the first node.
 chronos_agent_token: ""

@@ -18,7 +18,7 @@
     content: >-
       # Ansible writes this file.
 
-      {{ {'users': chronos_agent_users, 'executors': chronos_agent_executors} | combine(chronos_agent_config) | to_nice_yaml(indent=2) }}
+      {{ {'users': chronos_agent_users, 'executors': chronos_agent_executors, 'allow_adopt': chronos_agent_allow_adopt | bool} | combine(chronos_agent_config) | to_nice_yaml(indent=2) }}
     mode: "0600"
   diff: false
   notify: Reload the agent
