@@ -7,6 +7,7 @@
 #include "state/hosts/keys_internal.h"
 #include "state/rows/audit.h"
 #include "state/state_internal.h"
+#include "state/inventory/keys_internal.h"
 
 struct check {
     struct state_view walking, looking; /* two views, because a walk's own view cannot be used during the walk */
@@ -251,8 +252,9 @@ static void check_hosts(struct check *c, struct bytes key, struct bytes row)
 {
     enum state_table table;
     struct fleet_key needed;
-    const bool needs = c->table == STATE_COPIES ? copies_row_needs(key, row, &table, &needed)
-                                                : hosts_row_needs(c->table, key, row, &table, &needed);
+    const bool needs = c->table == STATE_INVENTORY ? inventory_row_needs(key, &table, &needed)
+                       : c->table == STATE_COPIES  ? copies_row_needs(key, row, &table, &needed)
+                                                   : hosts_row_needs(c->table, key, row, &table, &needed);
     if (needs && !is_there(c, table, FLEET_BYTES(needed)))
         PROBLEM(c, key, "the row of %s that it needs is not there", state_table_name(table));
 }
@@ -318,6 +320,7 @@ static void check_relations(struct check *c, struct bytes key, struct bytes row)
     case STATE_FLEET:
     case STATE_ROLLOUTS:
     case STATE_HOST_RUNS:
+    case STATE_INVENTORY:
     case STATE_COPIES:
         check_hosts(c, key, row);
         return;
@@ -327,7 +330,6 @@ static void check_relations(struct check *c, struct bytes key, struct bytes row)
     case STATE_RANGES:     /* their jobs may be deleted */
     case STATE_NODES:
     case STATE_META:
-    case STATE_INVENTORY:
     case STATE_TABLE_COUNT:
         return;
     }

@@ -6,6 +6,7 @@
 #include "state/rows/alerts.h"
 #include "state/rows/audit.h"
 #include "state/state_internal.h"
+#include "state/inventory/keys_internal.h"
 
 static enum status wrong_key(struct bytes key, size_t expected, struct error *err)
 {
@@ -284,6 +285,8 @@ enum status state_check_row(enum state_table table, struct bytes key, struct byt
     };
     static_assert(sizeof checks / sizeof checks[0] == STATE_HOSTS, "each table has its check");
     assert(table < STATE_TABLE_COUNT);
+    if (table == STATE_INVENTORY)
+        return inventory_check_row(key, row, err);
     if (table == STATE_COPIES)
         return copies_check_row(key, row, err);
     return table < STATE_HOSTS ? checks[table](key, row, err) : hosts_check_row(table, key, row, err);

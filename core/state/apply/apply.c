@@ -7,6 +7,7 @@
 #include "state/apply/apply_internal.h"
 #include "state/apply/copies/copies.h"
 #include "state/level.h"
+#include "state/inventory/apply_internal.h"
 
 enum status apply_malformed(struct apply *a)
 {
@@ -133,7 +134,7 @@ static enum status dispatch(struct apply *a, enum command_type type)
         return apply_due_report(a);
 
     case COMMAND_INVENTORY:
-        break;
+        return apply_inventory(a);
     }
     return error_set(a->err, STATUS_NOT_IMPLEMENTED,
                      "the command has type %u, written by a newer version of Chronos; skipping it would let the "

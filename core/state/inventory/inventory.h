@@ -28,6 +28,7 @@ struct inventory_head {
     int64_t changed_ms;                    /* the leader's wall clock */
     int64_t entries, bytes;
     int64_t left_out; /* items beyond the limits */
+    int64_t upload;   /* a random number that names the upload of the newest command */
 };
 
 /* --- storing --- */
@@ -66,5 +67,8 @@ must_use enum status state_next_entry(struct state_view *view, struct id *id, ui
 must_use enum status state_next_entry_of_host(struct state_view *view, uint32_t host, struct id *id, struct error *err);
 must_use enum status state_next_host_of_entry(struct state_view *view, const struct id *id, uint32_t *host,
                                               struct error *err);
+
+/* Appends the struct id of each job that has a `cron_entry`, in no useful order. */
+must_use enum status state_list_adopted_jobs(struct state_view *view, struct buffer *out, struct error *err);
 
 #endif

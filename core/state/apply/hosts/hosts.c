@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "state/apply/copies/copies.h"
+#include "state/inventory/apply_internal.h"
 
 enum status load_host(struct apply *a, uint32_t serial, struct host_row *ret)
 {
@@ -83,6 +84,8 @@ enum status write_host(struct apply *a, const struct host_row *before, const str
         status = recount(a, before, after);
     if (!status)
         status = copies_follow_host(a, before, after);
+    if (!status && after == NULL)
+        status = inventory_forget_host(a, serial);
     return status ? status : ask_for_visit(a, serial, 0);
 }
 

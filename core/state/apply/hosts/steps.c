@@ -1,6 +1,7 @@
 /* HOST_STEP and ROLLOUT_CONTROL. */
 #include "state/apply/copies/copies.h"
 #include "state/apply/results/results_internal.h"
+#include "state/inventory/apply_internal.h"
 
 /* --- a rollout --- */
 
@@ -162,6 +163,8 @@ enum status apply_host_step(struct apply *a)
             status = visit_hosts(a, budget);
         if (!status && is_census)
             status = copies_step(a, budget);
+        if (!status && is_census)
+            status = inventory_free_removed(a);
     }
     return status || reader_done(&a->body) ? status : apply_malformed(a);
 }
