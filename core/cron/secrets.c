@@ -187,7 +187,9 @@ static void find_after(struct search *search, struct span before, struct span wo
 {
     const struct span inner = unquoted(word);
     const bool is_option = begins_with(before, "-"), is_short = is_option && size_of(before) == 2;
-    if ((is_option && *word.begin != '-' && names_secret(before, inner.begin)) ||
+    const bool has_value = find(before.begin, before.end, "=") < before.end ||
+                           (is_option && before.begin[1] == search->option && !begins_with(before, "-pass"));
+    if ((is_option && !has_value && *word.begin != '-' && names_secret(before, inner.begin)) ||
         (is_short && *word.begin != '-' && before.begin[1] == search->option) || equals(before, "bearer") ||
         (equals(before, "by") && *word.begin == '\''))
         mark_value(search, word);
@@ -205,6 +207,8 @@ static void find_in_words(struct search *search, struct span text, int depth)
     for (const char *at = text.begin; (at = skip(at, text.end, " \t\n;&|<>()")) < text.end;) {
         const struct span word = {at, word_end(at, text.end)}, inner = unquoted(word);
         const bool is_script = inner.begin != word.begin && depth < DEPTH_MAX;
+        if (find(before.end, at, ";|") < at)
+            search->option = '\0';
         find_after(search, before, word);
         if (is_script)
             find_in_words(search, inner, depth + 1);

@@ -12,6 +12,7 @@ function(chronos_fuzz_target name)
 endfunction()
 
 chronos_fuzz_target(fuzz_cron CORPUS cron USES chronos_schedule)
+chronos_fuzz_target(fuzz_crontab CORPUS crontab USES chronos_cron)
 chronos_fuzz_target(fuzz_migrate CORPUS migrate USES chronos_ctl)
 chronos_fuzz_target(fuzz_sandbox CORPUS sandbox USES chronos_sandbox)
 chronos_fuzz_target(fuzz_calendar_file CORPUS calendar_file USES chronos_ctl)
