@@ -27,7 +27,7 @@ void cron_job_name(const struct cron_entry *entry, const struct id *id, char out
     size -= size > 0 && out[size - 1] == '-';
     id_format(CRON_ENTRY_PREFIX, id, text);
     (void)snprintf(out + size, CRON_JOB_NAME_SIZE - size, "%s-%.*s", size == 0 ? "cron" : "", SUFFIX_SIZE,
-                   text + strlen(text) - SUFFIX_SIZE);
+                   text + strlen(CRON_ENTRY_PREFIX));
 }
 
 /* Cron has no references, so text that looks like one must stay literal. `key` NULL: an element of an array. */

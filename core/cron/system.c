@@ -134,7 +134,8 @@ static void find_program(struct cron_system *system)
         if (cron_file_read(system->root, programs[i], &file, &ignored) == STATUS_OK) {
             if (has_text(&file, "CRON_TZ"))
                 take_cronie(&file, system);
-            system->is_installed = system->flavour == CRON_FLAVOUR_CRONIE || has_text(&file, cron_spools[0]);
+            system->is_installed =
+                system->flavour == CRON_FLAVOUR_CRONIE || has_text(&file, "this crontab file will be ignored");
         }
         cron_file_deinit(&file);
     }
