@@ -372,6 +372,7 @@ static enum status open_runner(struct node *node, struct error *err)
         .max_concurrent = config->executors.max_concurrent,
         .grace_ms = config->scheduler.grace_ms,
         .lease_ms = config->executors.lease_timeout_ms,
+        .misfire_threshold_ms = config->scheduler.misfire_threshold_ms,
         .replicated_output_bytes = config->output.replicated_bytes,
         .captured_output_bytes = config->output.captured_bytes,
         .output_retention_ms = config->output.retention_ms,

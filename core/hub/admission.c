@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "hub/hub_internal.h"
+#include "state/copies/read.h"
 
 static_assert((int)LINK_NAME_SIZE == HOST_NAME_TEXT_SIZE && (int)LINK_KEY_SIZE == HOST_KEY_SIZE &&
                   (int)LINK_DIGEST_SIZE == HOST_DIGEST_SIZE && (int)LINK_FACT_SIZE == HOST_FACT_TEXT_SIZE,
@@ -162,7 +163,9 @@ static void announce(struct hub *hub, struct agent *agent, const struct host_row
     struct agent *old = map_get(&hub->by_serial, &row->serial, sizeof row->serial);
     bool replaces = old != NULL && old->stage != AGENT_GONE;
     memcpy(agent->identity.name, row->name, sizeof row->name);
-    agent->changes_ms = old != NULL ? old->changes_ms : 0;
+    agent->spent.changes_ms = 0;
+    if (old != NULL)
+        agent->spent = old->spent;
     if (is_duplicate(hub, agent, row, old)) {
         probe(hub, old);
         agent_refuse(hub, agent, LINK_REFUSED_DUPLICATE,
@@ -194,10 +197,16 @@ static void judge_hello(struct hub *hub, struct agent *agent)
     struct host_row row;
     struct error err;
     enum status status = state_find_host_by_key(&hub->view, agent->identity.public_key, &row, &err);
-    if (status == STATUS_NOT_FOUND)
+    bool is_removed = false;
+    if (status == STATUS_NOT_FOUND &&
+        state_has_tombstone(&hub->view, agent->identity.public_key, &is_removed, &err) != STATUS_OK)
+        status = err.code;
+    if (is_removed) /* the same key may have joined again */
+        refuse_for_good(hub, agent, LINK_REFUSED_REMOVED, "an administrator has removed or replaced this host");
+    else if (status == STATUS_NOT_FOUND)
         refuse_for_good(hub, agent, LINK_REFUSED_UNKNOWN_KEY,
-                        "the cluster does not know this agent: it was removed or replaced, or the cluster was restored "
-                        "from an older backup; join again");
+                        "the cluster does not know this agent: it was restored from an older backup, or the host was "
+                        "removed long ago; join again");
     else if (status != STATUS_OK)
         agent_refuse(hub, agent, LINK_REFUSED_ELSEWHERE, "this node cannot read its state");
     else if (row.awaits_replacement)

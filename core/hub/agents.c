@@ -7,7 +7,6 @@
 #include "hub/hub_internal.h"
 
 enum {
-    REFUSAL_LOG_MS = 10 * 1000,
     RETRY_AFTER_MS = 2000,
     BEAT_GRID_MS = 100, /* beats come in groups, so that the loop wakes ten times a second for any number of them */
 };
@@ -52,6 +51,7 @@ static struct agent *agent_new(struct hub *hub, int64_t number)
     while (agent->number == 0)
         random_bytes_secure(&agent->number, sizeof agent->number);
     agent->heard_ms = hub->now_ms;
+    map_init(&agent->copies.by_job);
     if (map_put(&hub->by_number, &agent->number, sizeof agent->number, agent, NULL) != STATUS_OK) {
         free(agent);
         return NULL;
@@ -84,6 +84,8 @@ static void detach(struct hub *hub, struct agent *agent)
     buffer_deinit(&agent->open);
     while (agent->attempts.first != NULL)
         held_free(hub, OWNER_OF(agent->attempts.first, held, of_agent));
+    copies_forget(hub, agent);
+    transfers_forget(hub, agent);
     if (agent->serial == 0)
         agent->heard_ms = INT32_MIN; /* the next tick frees it */
 }
@@ -115,11 +117,9 @@ void agent_refuse(struct hub *hub, struct agent *agent, enum link_refusal_code c
     bool is_routine = code == LINK_REFUSED_ELSEWHERE || code == LINK_REFUSED_SUPERSEDED;
     if (agent->stage == AGENT_GONE)
         return;
-    if (!is_routine && (hub->refusal_logged_ms == 0 || hub->now_ms - hub->refusal_logged_ms >= REFUSAL_LOG_MS)) {
-        hub->refusal_logged_ms = hub->now_ms;
+    if (!is_routine && hub_may_log(hub))
         LOG_WARN("agent refused; for 10s, further ones are only counted", LOG_STRING("name", agent->identity.name),
                  LOG_STRING("from", agent->channel->arrival.peer), LOG_STRING("reason", text));
-    }
     hub->stats.refusals[code]++;
     (void)snprintf(refusal.text, sizeof refusal.text, "%s", text);
     agent_send(hub, agent, LINK_REFUSAL, &refusal);
@@ -139,11 +139,7 @@ void agents_refuse_all(struct hub *hub, enum link_refusal_code code, const char 
 
 bool agent_may_change(const struct hub *hub, struct agent *agent)
 {
-    int64_t spent_until_ms = agent->changes_ms > hub->now_ms ? agent->changes_ms : hub->now_ms;
-    if (spent_until_ms - hub->now_ms >= HUB_CHANGES_BURST * HUB_CHANGE_EVERY_MS)
-        return false;
-    agent->changes_ms = spent_until_ms + HUB_CHANGE_EVERY_MS;
-    return true;
+    return hub_may_spend(hub, &agent->spent.changes_ms, HUB_CHANGES_BURST, HUB_CHANGE_EVERY_MS);
 }
 
 /* --- beats --- */
@@ -188,7 +184,18 @@ static void serve(struct hub *hub, struct agent *agent, const struct link_messag
         send_lease(hub, agent);
         attempts_probe(hub, agent);
     } else if (message->type == LINK_REPORT) {
-        reports_take(hub, agent, &message->report);
+        (id_is_zero(&message->report.job) ? reports_take : decided_take_report)(hub, agent, &message->report);
+    } else if (message->type == LINK_RANGE) {
+        decided_take_range(hub, agent, &message->range);
+    } else if (message->type == LINK_COPY) {
+        copies_take(hub, agent, &message->copy);
+    } else if (message->type == LINK_LISTED && !agent->copies.is_listed) {
+        agent->copies.is_listed = agent->copies.needs_walk = true;
+        agent_wake(hub, agent);
+    } else if (message->type == LINK_INVENTORY) {
+        transfers_take_inventory(hub, agent, &message->piece);
+    } else if (message->type == LINK_PIECE) {
+        transfers_take_piece(hub, agent, &message->piece);
     } else if (message->type == LINK_OUTPUT) {
         reports_take_output(hub, agent, &message->output);
     } else if (message->type == LINK_FACTS) {
@@ -226,6 +233,10 @@ void agent_follow_row(struct hub *hub, struct agent *agent, const struct host_ro
     if (row != NULL && !agent->is_up && row->link != agent->previous) { /* admission saw an outdated row */
         agent->unsent_after_ms = INT64_MAX;
         agent->old_leases_ms = hub->now_ms + LINK_SILENCE_MS;
+    }
+    if (row != NULL && agent->stage != AGENT_GONE && agent->copies.is_drained != (row->is_draining != 0)) {
+        agent->copies.is_drained = row->is_draining != 0;
+        copies_mark_all(hub, agent);
     }
     if (row == NULL)
         agent_refuse(hub, agent, LINK_REFUSED_REMOVED, "an administrator has removed this host");
@@ -305,6 +316,8 @@ void agent_work(struct hub *hub, struct agent *agent)
         send_lease(hub, agent);
     } else if (agent->stage == AGENT_SERVED) {
         attempts_work(hub, agent);
+        copies_work(hub, agent);
+        transfers_look(hub, agent);
     } else if (agent->stage == AGENT_GONE) {
         give_up(hub, agent);
     }
@@ -329,6 +342,11 @@ static void tick(struct hub *hub, struct agent *agent)
     } else if (agent->stage == AGENT_SERVED) {
         if (agent->welcome_version != hub->welcome_version)
             agent_send_welcome(hub, agent, LINK_UPDATE);
+        if (agent->copies.recheck_ms != 0 && hub->now_ms >= agent->copies.recheck_ms) {
+            agent->copies.recheck_ms = 0;
+            agent->has_waiting = true;
+            copies_mark_all(hub, agent);
+        }
         if (agent->has_waiting || agent->needs_walk)
             agent_wake(hub, agent);
         propose_facts(hub, agent);

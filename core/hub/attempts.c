@@ -24,20 +24,32 @@ struct held *held_find(const struct agent *agent, const struct link_attempt *id)
     return NULL;
 }
 
-struct held *held_add(struct agent *agent, const struct link_attempt *id)
+struct held *held_new(struct agent *agent, const struct link_attempt *id)
 {
-    struct held *held = held_find(agent, id);
-    if (held != NULL || agent->attempts.count >= LINK_OPEN_MAX || (held = malloc(sizeof *held)) == NULL)
-        return held;
+    struct held *held = malloc(sizeof *held);
+    if (held == NULL)
+        return NULL;
     *held = (struct held){.agent = agent, .id = *id, .is_stale = true};
     hub_queue_add(&agent->attempts, &held->of_agent);
     return held;
+}
+
+static bool has_room(const struct agent *agent)
+{
+    return agent->attempts.count - agent->decided < LINK_OPEN_MAX;
+}
+
+struct held *held_add(struct agent *agent, const struct link_attempt *id)
+{
+    struct held *held = held_find(agent, id);
+    return held == NULL && has_room(agent) ? held_new(agent, id) : held;
 }
 
 void held_free(struct hub *hub, struct held *held)
 {
     reports_drop_output(hub, held);
     hub->stats.attempts -= held->is_known;
+    held->agent->decided -= held->is_decided;
     hub_queue_leave(&held->of_agent);
     hub_queue_leave(&held->place);
     free(held->texts);
@@ -168,7 +180,7 @@ static bool compare(struct hub *hub, struct held *held)
     if (status != STATUS_OK)
         return status != STATUS_NOT_FOUND;
     bool is_sent = host_run_is_sent(&run);
-    if (run.attempt != held->id.number || !(is_sent || (run.is_unanswered && held->is_known)))
+    if (run.is_autonomous || run.attempt != held->id.number || !(is_sent || (run.is_unanswered && held->is_known)))
         return false;
     held->is_granted = true;
     if (is_sent)
@@ -181,6 +193,19 @@ static bool compare(struct hub *hub, struct held *held)
     return true;
 }
 
+/* The state may know nothing of it; only a cancel counts. */
+static void compare_decided(struct hub *hub, struct held *held)
+{
+    struct host_run run;
+    struct error ignored; /* it stays stale */
+    enum status status = held->stage == HELD_OPEN
+                             ? state_get_host_run(&hub->view, &held->id.run, held->agent->serial, &run, &ignored)
+                             : STATUS_NOT_FOUND;
+    held->is_stale = status != STATUS_OK && status != STATUS_NOT_FOUND;
+    if (status == STATUS_OK && run.is_autonomous && run.cancel != REASON_NONE)
+        cancel(hub, held, run.cancel);
+}
+
 void attempts_probe(struct hub *hub, struct agent *agent)
 {
     if (agent->attempts.count == 0 || (agent->compared_ms != 0 && hub->now_ms - agent->compared_ms < HUB_COMPARE_MS))
@@ -188,7 +213,7 @@ void attempts_probe(struct hub *hub, struct agent *agent)
     agent->compared_ms = hub->now_ms;
     for (struct hub_place *place = agent->attempts.first; place != NULL; place = place->next) {
         const struct held *held = OWNER_OF(place, held, of_agent);
-        if (held->is_known && held->stage == HELD_OPEN)
+        if (held->is_known && !held->is_decided && held->stage == HELD_OPEN)
             agent_send(hub, agent, LINK_PROBE, &held->id);
     }
 }
@@ -201,7 +226,7 @@ static void walk(struct hub *hub, struct agent *agent)
     enum status status = STATUS_OK;
     for (int i = 0; i < WALKED_MAX && status == STATUS_OK; i++) {
         status = state_next_open_host_run(&hub->view, agent->serial, &cursor, &run, &ignored);
-        if (status == STATUS_OK && host_run_is_sent(&run) &&
+        if (status == STATUS_OK && host_run_is_sent(&run) && !run.is_autonomous &&
             held_add(agent, &(struct link_attempt){run.execution, run.attempt}) == NULL)
             return;
     }
@@ -210,13 +235,17 @@ static void walk(struct hub *hub, struct agent *agent)
 
 void attempts_work(struct hub *hub, struct agent *agent)
 {
-    if (agent->needs_walk && agent->attempts.count < LINK_OPEN_MAX)
+    if (agent->needs_walk && has_room(agent))
         walk(hub, agent);
     agent->has_waiting = false;
     for (struct hub_place *place = agent->attempts.first, *next; place != NULL; place = next) {
         struct held *held = OWNER_OF(place, held, of_agent);
         next = place->next;
-        if (held->is_stale && !compare(hub, held)) {
+        if (held->is_deferred)
+            decided_propose(hub, held);
+        if (held->is_stale && held->is_decided) {
+            compare_decided(hub, held);
+        } else if (held->is_stale && !compare(hub, held)) {
             held->is_stale = held->is_granted = false;
             cancel(hub, held, REASON_NODE_LOSS);
             if (held->stage == HELD_OPEN || held->stage == HELD_DONE) { /* the others get their ACK first */

@@ -13,7 +13,7 @@
 #include "hub/hub_internal.h"
 #include "hub/listen.h"
 
-enum { STALL_MS = 2000, STARTING_MAX_MS = 2000 };
+enum { STALL_MS = 2000, STARTING_MAX_MS = 2000, LOG_EVERY_MS = 10 * 1000 };
 static const char work_name[] = "agents";
 
 static int64_t read_clock(const struct hub *hub)
@@ -49,6 +49,28 @@ enum link_refusal_code hub_obstacle(struct hub *hub, int64_t leaderless_ms, cons
     return 0;
 }
 
+bool hub_may_spend(const struct hub *hub, int64_t *spent_until_ms, int64_t burst, int64_t every_ms)
+{
+    int64_t until_ms = *spent_until_ms > hub->now_ms ? *spent_until_ms : hub->now_ms;
+    if (until_ms - hub->now_ms >= burst * every_ms)
+        return false;
+    *spent_until_ms = until_ms + every_ms;
+    return true;
+}
+
+bool hub_may_log(struct hub *hub)
+{
+    if (hub->logged_ms != 0 && hub->now_ms - hub->logged_ms < LOG_EVERY_MS)
+        return false;
+    hub->logged_ms = hub->now_ms;
+    return true;
+}
+
+static bool is_busy(const struct hub *hub)
+{
+    return !lanes_are_idle(hub) || hub->transfers.count > 0 || hub->stale_jobs.count > 0;
+}
+
 /* --- the loop --- */
 
 static void take_arrivals(struct hub *hub, struct turn_slice slice)
@@ -72,6 +94,9 @@ static bool step(struct hub *hub)
         setup_read(hub);
     lanes_settle(hub);
     struct turn_slice slice = turn_slice_begin();
+    copies_refresh_jobs(hub, slice);
+    bool has_more = turn_slice_is_over(slice);
+    slice = turn_slice_begin();
     while (hub->due.first != NULL && !turn_slice_is_over(slice)) {
         struct agent *agent = OWNER_OF(hub->due.first, agent, due);
         hub_queue_leave(&agent->due);
@@ -80,10 +105,11 @@ static bool step(struct hub *hub)
     }
     attempts_forget_assignment(hub);
     lanes_send(hub);
+    has_more |= transfers_work(hub, turn_slice_begin());
     slice = turn_slice_begin();
     take_arrivals(hub, slice);
     channels_flush(&hub->channels, slice);
-    return turn_slice_is_over(slice) || hub->due.count > 0 || hub->channels.dirty.count > 0;
+    return has_more || turn_slice_is_over(slice) || hub->due.count > 0 || hub->channels.dirty.count > 0;
 }
 
 static void on_work(uv_idle_t *idle)
@@ -124,7 +150,7 @@ static void on_tick(uv_timer_t *timer)
         agents_refuse_all(hub, obstacle, text);
     channels_resume(&hub->channels, hub->now_ms);
     agents_tick(hub);
-    if (hub->is_setup_stale || !lanes_are_idle(hub) || hub->due.count > 0 || hub->channels.dirty.count > 0)
+    if (hub->is_setup_stale || is_busy(hub) || hub->due.count > 0 || hub->channels.dirty.count > 0)
         hub_wake(hub);
     else if (hub->agents.count == 0)
         (void)uv_timer_stop(timer);
@@ -180,11 +206,13 @@ static void on_changes(void *arg, const struct state_changes *changes, struct st
             agents_host_changed(hub, change->host, change->row);
         else if (change->kind == CHANGE_HOST_SETUP || change->kind == CHANGE_NODE || change->kind == CHANGE_NODE_GONE)
             hub_keys_changed(hub);
+        else
+            copies_changed(hub, change);
     }
     hub->applied_index = applied.index;
     if (changes->draining)
         hub_keys_changed(hub);
-    if (!lanes_are_idle(hub))
+    if (is_busy(hub))
         hub_wake(hub);
     turn_switch(before);
 }
@@ -275,9 +303,11 @@ enum status hub_new(const struct hub_config *config, struct hub **ret, struct er
         .epoll_fd = -1, .received = agent_received, .drained = agent_drained, .closed = agent_closed, .arg = hub};
     (void)uv_idle_init(config->loop, &hub->work);
     (void)uv_timer_init(config->loop, &hub->tick);
-    hub->wakeup.data = hub->work.data = hub->tick.data = hub;
+    (void)uv_timer_init(config->loop, &hub->pause);
+    hub->wakeup.data = hub->pause.data = hub->work.data = hub->tick.data = hub;
     map_init(&hub->by_number);
     map_init(&hub->by_serial);
+    map_init(&hub->copied_jobs);
     hub_keys_changed(hub);
     *ret = hub;
     return STATUS_OK;
@@ -366,6 +396,7 @@ void hub_stop(struct hub *hub)
     uv_close((uv_handle_t *)&hub->wakeup, NULL);
     uv_close((uv_handle_t *)&hub->work, NULL);
     uv_close((uv_handle_t *)&hub->tick, NULL);
+    uv_close((uv_handle_t *)&hub->pause, NULL);
     if (hub->poll.data != NULL)
         uv_close((uv_handle_t *)&hub->poll, NULL);
 }
@@ -380,6 +411,7 @@ void hub_free(struct hub *hub)
         (void)close(hub->channels.epoll_fd);
     map_deinit(&hub->by_number);
     map_deinit(&hub->by_serial);
+    map_deinit(&hub->copied_jobs);
     free(hub);
 }
 

@@ -30,6 +30,24 @@ enum agent_stage {
     AGENT_GONE, /* without a channel; it stays until its host is lost, or has another link */
 };
 
+struct agent_copies {
+    struct map by_job;      /* struct known_copy */
+    struct hub_queue stale; /* those that must be compared with the state */
+    uint32_t listed;        /* of which the agent has a record */
+    struct id walked;       /* the last row that the walk has read */
+    int64_t recheck_ms;     /* then all are compared again; 0: no */
+    bool is_listed, needs_walk, is_drained;
+};
+
+struct agent_transfers {
+    struct hub_place place; /* among the wishes */
+    struct transfer *current;
+    struct id document;               /* that the state wants; zero: none */
+    uint8_t digest[LINK_DIGEST_SIZE]; /* of the inventory, as `size` */
+    uint32_t size;
+    bool is_inventory_stale; /* the state may have another one */
+};
+
 /* One link of an agent. */
 struct agent {
     struct hub_place all, place; /* `place`: in a lane */
@@ -46,9 +64,14 @@ struct agent {
     int64_t probed_ms;       /* of a probe that no beat has answered; 0: none */
     int64_t compared_ms;     /* see attempts_probe; 0: never */
     int64_t leaves_ms;       /* then it is sent elsewhere, because this node cannot store its output; 0: no */
-    int64_t changes_ms;      /* see agent_may_change */
+    struct {
+        int64_t changes_ms, confirmations_ms, reports_ms, inventories_ms;
+    } spent; /* see hub_may_spend; the host's next link on this node inherits them */
     struct link_beat beat;
     struct hub_queue attempts;
+    uint32_t decided; /* of `attempts`: those with is_decided */
+    struct agent_copies copies;
+    struct agent_transfers transfers;
     struct buffer open; /* of its HELLO, until that is accepted: a stranger must not cost the work on them */
     uint32_t welcome_version;
     bool is_join, is_confirmed; /* of the JOIN or HELLO that is being judged */
@@ -56,7 +79,7 @@ struct agent {
     bool is_away;               /* the state knows that it has ended */
     bool is_new_facts;
     bool needs_walk;  /* the state may have attempts that `attempts` lacks */
-    bool has_waiting; /* attempts that are to be looked at again within a second */
+    bool has_waiting; /* work that is to be looked at again within a second */
     bool is_storing;  /* the output of one attempt */
     uint32_t outputs; /* open in the runner */
     uint32_t level;
@@ -74,7 +97,16 @@ enum attempt_stage {
     HELD_DONE,
 };
 
-/* An attempt that the agent has, or is to get. */
+/* As in link_report and link_range. */
+struct held_due {
+    struct id job;
+    uint32_t job_version;
+    int64_t due_ms, after_ms, retry_at_ms;
+    int64_t last_ms, count; /* count 0: it is no range */
+    bool is_catchup, is_backlog, has_more;
+};
+
+/* An attempt that the agent has, or is to get; or a range that it reports. */
 struct held {
     struct hub_place of_agent, place; /* `place`: in the lane of reports */
     struct agent *agent;
@@ -85,6 +117,9 @@ struct held {
     bool is_granted; /* the state says that it is this host's */
     bool is_started; /* this link has reported it, so the state knows where its output is */
     bool is_cancelled;
+    bool is_decided;  /* by the agent; only then `due` counts */
+    bool is_deferred; /* its report waits, for the limit of reports, or for the row of the copy */
+    struct held_due due;
     bool has_output, is_output_broken; /* has_output: open in the runner, or stored */
     bool is_overdue;                   /* its result has waited too long for a node that stores the output */
     uint64_t output_size, stream_size;
@@ -95,13 +130,24 @@ struct held {
 };
 
 /* Work that goes to the leader in batches, one at a time: the busier the cluster, the larger the batch. */
-enum lane_kind { LANE_READ, LANE_JOIN, LANE_PRESENCE, LANE_REPORT, LANE_SETUP, LANE_COUNT };
+enum lane_kind {
+    LANE_READ,
+    LANE_JOIN,
+    LANE_PRESENCE,
+    LANE_REPORT,
+    LANE_SETUP,
+    LANE_COPY,
+    LANE_DECIDED,
+    LANE_BACKLOG,
+    LANE_COUNT
+};
 struct lane {
     struct hub_queue waiting, sent;
     enum { LANE_IDLE, LANE_SENT, LANE_ANSWERED } stage;
     bool has_failed, is_void; /* is_void: apply has refused all of it */
     uint64_t index;           /* this node must have applied it before the batch is settled */
-    int64_t retry_ms;
+    bool is_needless;         /* set by the encoder: the batch is settled without a command */
+    int64_t sent_ms, retry_ms;
 };
 
 /* The encoded assignment that was sent last, kept for one step of work. */
@@ -116,7 +162,7 @@ struct hub {
     struct runner_ops runner;
     uv_async_t wakeup;
     uv_idle_t work;
-    uv_timer_t tick;
+    uv_timer_t tick, pause; /* pause: between two batches of backlogs */
     uv_poll_t poll;
     struct acceptor *acceptor; /* NULL: it does not listen */
     int listeners[ACCEPTOR_LISTENERS_MAX];
@@ -136,6 +182,15 @@ struct hub {
     int64_t lease_until_ms;   /* of this node; 0: none */
     int64_t started_stamp_ms; /* links of earlier sessions have sent no attempt that was assigned later */
 
+    /* copies.c */
+    struct map copied_jobs;
+    struct hub_queue stale_jobs; /* their stamps must be computed again */
+
+    /* transfers.c */
+    struct hub_queue transfers, document_wishes, inventory_wishes;
+    size_t transfer_bytes;
+    uint64_t transfers_begun;
+
     /* setup.c */
     struct hub_place setup; /* in its lane: the state may lack something */
     bool is_setup_stale, has_complained;
@@ -147,7 +202,7 @@ struct hub {
     uint32_t welcome_version;
 
     struct hub_stats stats;
-    int64_t refusal_logged_ms;
+    int64_t logged_ms; /* see hub_may_log */
 };
 
 /* hub.c */
@@ -155,6 +210,9 @@ void hub_wake(struct hub *hub);              /* a step of work follows in the ne
 uint64_t hub_session(const struct hub *hub); /* 0: not announced */
 /* Why this node serves no agent now; 0: it does. */
 enum link_refusal_code hub_obstacle(struct hub *hub, int64_t leaderless_ms, const char **ret_text);
+/* A token bucket: allows `burst` events, then one in `every_ms`. Counts the event. */
+bool hub_may_spend(const struct hub *hub, int64_t *spent_until_ms, int64_t burst, int64_t every_ms);
+bool hub_may_log(struct hub *hub); /* a line that an agent causes; counts it */
 
 /* agents.c */
 void agent_received(void *hub, struct channel *channel, const struct link_message *message);
@@ -182,6 +240,7 @@ void admission_judge(struct hub *hub, struct agent *agent);
 /* attempts.c */
 struct held *held_find(const struct agent *agent, const struct link_attempt *id);
 struct held *held_add(struct agent *agent, const struct link_attempt *id); /* finds it, too; NULL: too many */
+struct held *held_new(struct agent *agent, const struct link_attempt *id); /* NULL: out of memory */
 void held_free(struct hub *hub, struct held *held);
 void attempts_changed(struct hub *hub, const struct state_change *change);
 void attempts_work(struct hub *hub, struct agent *agent);
@@ -197,6 +256,32 @@ void reports_store(struct hub *hub, struct held *held); /* a FETCHING one goes o
 void reports_drop_output(struct hub *hub, struct held *held);
 void reports_encode(struct hub *hub, struct lane *lane, struct buffer *out);
 void reports_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+
+/* decided.c */
+void decided_take_report(struct hub *hub, struct agent *agent, const struct link_report *message);
+void decided_take_range(struct hub *hub, struct agent *agent, const struct link_range *range);
+void decided_propose(struct hub *hub, struct held *held); /* or defers it */
+void decided_encode(struct hub *hub, struct lane *lane, struct buffer *out);
+void decided_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+
+/* copies.c */
+void copies_take(struct hub *hub, struct agent *agent, const struct link_copy *said);
+void copies_changed(struct hub *hub, const struct state_change *change);     /* any change */
+bool copies_is_unconfirmed(const struct agent *agent, const struct id *job); /* the agent lists it; the state may not */
+void copies_mark_all(struct hub *hub, struct agent *agent);
+void copies_refresh_jobs(struct hub *hub, struct turn_slice slice);
+void copies_work(struct hub *hub, struct agent *agent);
+void copies_forget(struct hub *hub, struct agent *agent); /* its link has ended */
+void copies_encode(struct hub *hub, struct lane *lane, struct buffer *out);
+void copies_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+
+/* transfers.c */
+void transfers_take_inventory(struct hub *hub, struct agent *agent, const struct link_piece *inventory);
+void transfers_take_piece(struct hub *hub, struct agent *agent, const struct link_piece *piece);
+bool transfers_want_document(struct hub *hub, struct agent *agent, const struct id *job); /* false: not now */
+void transfers_look(struct hub *hub, struct agent *agent);     /* queues the agent if something must be fetched */
+bool transfers_work(struct hub *hub, struct turn_slice slice); /* true: call it again in the next turn */
+void transfers_forget(struct hub *hub, struct agent *agent);
 
 /* lanes.c */
 void lane_add(struct hub *hub, enum lane_kind kind, struct hub_place *place);

@@ -125,6 +125,9 @@ static const struct {
     [LANE_PRESENCE] = {PROPOSE_REPORT, encode_presence, settle_presence},
     [LANE_REPORT] = {PROPOSE_REPORT, reports_encode, reports_settle},
     [LANE_SETUP] = {PROPOSE_REPORT, setup_encode, setup_settle},
+    [LANE_COPY] = {PROPOSE_REPORT, copies_encode, copies_settle},
+    [LANE_DECIDED] = {PROPOSE_REPORT, decided_encode, decided_settle},
+    [LANE_BACKLOG] = {PROPOSE_DECISION, decided_encode, decided_settle},
 };
 
 static void on_outcome(void *arg, uint64_t kind, const struct outcome *outcome)
@@ -146,6 +149,8 @@ static void send_batch(struct hub *hub, enum lane_kind kind)
     struct error ignored; /* the cluster logs why it takes nothing */
     enum status status;
     buffer_init(&command, ENTRY_SIZE_MAX);
+    lane->is_needless = false;
+    lane->sent_ms = hub->now_ms;
     if (kinds[kind].encode == NULL) {
         while (lane_take(lane) != NULL)
             continue;
@@ -162,7 +167,7 @@ static void send_batch(struct hub *hub, enum lane_kind kind)
     buffer_deinit(&command);
     lane->stage = lane->sent.count > 0 || status == STATUS_OK ? LANE_SENT : LANE_IDLE;
     if (status != STATUS_OK && lane->stage == LANE_SENT)
-        on_outcome(hub, kind, &(struct outcome){.status = status});
+        on_outcome(hub, kind, &(struct outcome){.status = lane->is_needless ? STATUS_OK : status});
 }
 
 void lanes_send(struct hub *hub)
@@ -174,6 +179,21 @@ void lanes_send(struct hub *hub)
     }
 }
 
+static void on_pause_over(uv_timer_t *timer)
+{
+    struct hub *hub = timer->data;
+    hub->lanes[LANE_BACKLOG].retry_ms = 0;
+    hub_wake(hub);
+}
+
+/* Backlogs leave the log to other work for as long as their last batch has taken. */
+static void pause_backlogs(struct hub *hub, struct lane *lane)
+{
+    const int64_t taken_ms = hub->now_ms - lane->sent_ms, pause_ms = taken_ms < HUB_TICK_MS ? taken_ms : HUB_TICK_MS;
+    lane->retry_ms = hub->now_ms + pause_ms;
+    (void)uv_timer_start(&hub->pause, on_pause_over, (uint64_t)pause_ms, 0);
+}
+
 void lanes_settle(struct hub *hub)
 {
     for (int kind = 0; kind < LANE_COUNT; kind++) {
@@ -182,6 +202,8 @@ void lanes_settle(struct hub *hub)
             continue;
         lane->stage = LANE_IDLE;
         lane->retry_ms = lane->has_failed ? hub->now_ms + HUB_TICK_MS / 2 : 0;
+        if (kind == LANE_BACKLOG && !lane->has_failed)
+            pause_backlogs(hub, lane);
         for (struct hub_place *place; (place = lane->sent.first) != NULL;) {
             hub_queue_leave(place);
             kinds[kind].settle(hub, place, lane->has_failed);

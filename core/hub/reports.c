@@ -58,13 +58,21 @@ void reports_take_output(struct hub *hub, struct agent *agent, const struct link
         reports_store(hub, held);
 }
 
+static void queue_report(struct hub *hub, struct held *held)
+{
+    if (held->is_decided)
+        decided_propose(hub, held);
+    else
+        lane_add(hub, LANE_REPORT, &held->place);
+}
+
 static void propose(struct hub *hub, struct held *held, bool is_stored)
 {
     if (held->report.output_truncated && (!is_stored || held->output_size < held->stream_size))
         memset(held->report.output_digest, 0, sizeof held->report.output_digest);
     held->has_output = is_stored;
     held->stage = HELD_REPORTING;
-    lane_add(hub, LANE_REPORT, &held->place);
+    queue_report(hub, held);
 }
 
 /* The note replaces the end of the head, where the missing text begins. */
@@ -188,6 +196,7 @@ void reports_make(struct hub *hub, struct held *held, enum run_status outcome, c
 static void take_result(struct hub *hub, struct held *held, const struct link_report *message)
 {
     hub_queue_leave(&held->place); /* the result includes the start */
+    held->is_deferred = false;
     if (!keep_report(hub, held, &message->report)) {
         channel_close(&hub->channels, held->agent->channel);
         return;
@@ -222,7 +231,7 @@ void reports_take(struct hub *hub, struct agent *agent, const struct link_report
         held->is_started = true;
         held->report = (struct run_report){
             .execution = id.run, .attempt = id.number, .kind = REPORT_STARTED, .started_ms = report->started_ms};
-        lane_add(hub, LANE_REPORT, &held->place);
+        queue_report(hub, held);
     }
 }
 

@@ -29,11 +29,12 @@ struct runner_config {
     const struct plugin_component *const *executors; /* one instance is made of each */
     const cJSON *const *executor_options;            /* same order as `executors`; NULL element: {} */
     uint32_t executor_count;
-    const char *const *tags; /* "key=value", sorted; borrowed until runner_free */
-    uint32_t tag_count;      /* at most NODE_TAGS_MAX */
-    uint32_t max_concurrent; /* attempts at once on this node */
-    int64_t grace_ms;        /* between the cancel and the forced end of a run */
-    int64_t lease_ms;        /* how long runs continue without an answer of the leader; 0: no lease */
+    const char *const *tags;      /* "key=value", sorted; borrowed until runner_free */
+    uint32_t tag_count;           /* at most NODE_TAGS_MAX */
+    uint32_t max_concurrent;      /* attempts at once on this node */
+    int64_t grace_ms;             /* between the cancel and the forced end of a run */
+    int64_t lease_ms;             /* how long runs continue without an answer of the leader; 0: no lease */
+    int64_t misfire_threshold_ms; /* for copies of autonomous jobs */
     uint32_t replicated_output_bytes;
     int64_t captured_output_bytes;
     int64_t output_retention_ms;

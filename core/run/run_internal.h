@@ -100,7 +100,8 @@ struct runner {
     struct job_cache jobs;
     struct node_sandbox *sandbox; /* NULL: none */
     struct teams teams;
-    bool has_teams; /* false: the next attempt loads them */
+    bool has_teams;             /* false: the next attempt loads them */
+    struct pause_table *pauses; /* NULL: the next copy loads them */
     struct heap deadlines;
     struct reports reports;
     struct start_reports start_reports;
@@ -235,6 +236,10 @@ void runner_close_handles(struct runner *runner, void (*closed)(void *arg), void
 /* output_retention.c */
 void output_retention_begin(struct runner *runner);
 void output_retention_end(struct runner *runner); /* the writer has stopped, or has ended its pass */
+
+/* copies.c */
+void runner_pauses_change(struct runner *runner, const struct state_change *change); /* RESOURCE, PAUSED_NAME */
+void runner_pauses_forget(struct runner *runner);
 
 /* --- team.c --- */
 

@@ -314,6 +314,7 @@ void runner_free(struct runner *runner)
     job_cache_deinit(&runner->jobs);
     node_sandbox_free(runner->sandbox);
     teams_deinit(&runner->teams);
+    runner_pauses_forget(runner);
     reports_deinit(&runner->reports);
     free(runner->replay.window);
     strikes_deinit(&runner->strikes);

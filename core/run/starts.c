@@ -157,6 +157,7 @@ void starts_reload(void *arg)
     struct node_row node;
     struct error err;
     runner->has_teams = false;
+    runner_pauses_forget(runner);
     if (runner->stage >= RUNNER_FLUSHING)
         return;
     if (state_view_begin(cluster_state(runner->cluster), &view, &err) != STATUS_OK) {
@@ -199,5 +200,7 @@ void starts_apply(struct runner *runner, const struct state_changes *changes)
             strikes_apply(runner, change->row);
         else if (change->kind == CHANGE_RESOURCE)
             runner_teams_change(runner, change->row);
+        if (change->kind == CHANGE_RESOURCE || change->kind == CHANGE_PAUSED_NAME)
+            runner_pauses_change(runner, change);
     }
 }
