@@ -19,12 +19,19 @@ static const char usage[] =
     "  --hold            attempts run until `finish` or a cancel\n"
     "  --exit-code N     of each attempt\n"
     "  --started-ms N    the start of each attempt, instead of the present time\n"
-    "  --verbose         also print each welcome, assignment and refusal\n"
+    "  --entries N       in the inventory; the first one differs from host to host\n"
+    "  --verbose         also print each welcome, assignment, copy and refusal\n"
     "  --key, --machine, --boot, --journal TEXT   these derive from the text and the name\n"
     "  --claim NAME      the name in HELLO\n"
     "  --level N         the feature level in HELLO\n"
     "Lines on standard input, for all hosts:\n"
-    "  finish | hold on|off | drop | forget | deaf | garbage | flood beats|reports|facts|off | report RUN ATTEMPT\n";
+    "  finish | hold on|off | drop | forget | deaf | garbage | report RUN ATTEMPT\n"
+    "  flood beats|reports|facts|copies|ranges|inventories|off\n"
+    "  away | back                  end the link and stay away; call again\n"
+    "  due start|end JOB DUE_MS     report on a due time of an autonomous job\n"
+    "  backlog R S STEP_MS LAST_MS  for each copy: a range of R due times, then S single ones\n"
+    "  invent N                     list N jobs that the cluster does not know\n"
+    "  inventory N good|damaged\n";
 
 enum { PRINT_EVERY_MS = 50, CALLS_AT_ONCE = 64 };
 
@@ -67,6 +74,7 @@ static void parse_options(int argc, char **argv)
         {"--joined", .flag = &have_joined},
         {"--exit-code", .number = &swarm.exit_code},
         {"--started-ms", .number = &swarm.started_ms},
+        {"--entries", .number = &swarm.entries},
         {"--once", .flag = &swarm.calls_once},
         {"--hold", .flag = &swarm.holds},
         {"--verbose", .flag = &swarm.is_verbose},
@@ -106,6 +114,7 @@ static void host_init(struct swarm_host *host, uint32_t index)
     buffer_init(&host->plain, LINK_NODE_FRAME_MAX);
     buffer_init(&host->wire, LINK_NODE_FRAME_MAX);
     buffer_init(&host->attempts, LINK_NODE_FRAME_MAX);
+    buffer_init(&host->copies, LINK_NODE_FRAME_MAX);
     if (link_keypair_from_seed(seed, &host->key, &err) != STATUS_OK ||
         (index == 0 ? link_context_new_client(&host->key, has_token ? swarm.token.pin : NULL, &host->context, &err)
                     : link_context_new_sibling(hosts[0].context, &host->key, &host->context, &err)) != STATUS_OK ||
@@ -122,6 +131,18 @@ static void host_deinit(struct swarm_host *host)
     buffer_deinit(&host->plain);
     buffer_deinit(&host->wire);
     buffer_deinit(&host->attempts);
+    buffer_deinit(&host->copies);
+}
+
+static enum link_type flood_type(const char *word)
+{
+    static const char *const words[] = {
+        [LINK_BEAT] = "beats",  [LINK_FACTS] = "facts",  [LINK_REPORT] = "reports",
+        [LINK_COPY] = "copies", [LINK_RANGE] = "ranges", [LINK_INVENTORY] = "inventories"};
+    for (size_t type = 0; type < sizeof words / sizeof *words; type++)
+        if (words[type] != NULL && strcmp(word, words[type]) == 0)
+            return (enum link_type)type;
+    return LINK_UNKNOWN;
 }
 
 static void obey(struct swarm_host *host, const char *line)
@@ -141,14 +162,14 @@ static void obey(struct swarm_host *host, const char *line)
     else if (strcmp(line, "garbage") == 0 && host->is_up)
         buffer_append_string(&host->plain, "this is not a frame, and longer than its header");
     else if (strncmp(line, "flood ", 6) == 0)
-        swarm.flood = line[6] == 'b'   ? LINK_BEAT
-                      : line[6] == 'r' ? LINK_REPORT
-                      : line[6] == 'f' ? LINK_FACTS
-                                       : LINK_UNKNOWN;
-    else if (sscanf(line, "report %39s %u", id, &held.attempt.number) == 2 &&
-             id_parse("exec_", id, strlen(id), &held.attempt.run) && host->is_up)
+        swarm.flood = flood_type(line + 6);
+    else if (strcmp(line, "away") == 0 || strcmp(line, "back") == 0) {
+        swarm.is_away = line[0] == 'a';
+        swarm_host_close(&swarm, host);
+    } else if (sscanf(line, "report %39s %u", id, &held.attempt.number) == 2 &&
+               id_parse("exec_", id, strlen(id), &held.attempt.run) && host->is_up)
         swarm_host_report(&swarm, host, &held);
-    else
+    else if (!swarm_copies_obey(&swarm, host, line))
         fail("chronos-swarm: an unknown order, or the host is not up");
     swarm_host_flush(&swarm, host);
 }
@@ -183,6 +204,7 @@ static bool print_counts(void)
     (void)printf("{\"event\":\"counts\"");
     COUNT(up), COUNT(links), COUNT(resumed), COUNT(assigned), COUNT(acknowledged), COUNT(cancelled);
     COUNT(refused), COUNT(closed), COUNT(flooded);
+    COUNT(jobs), COUNT(drops), COUNT(forgotten), COUNT(results), COUNT(pieces);
     (void)puts("}");
     return false;
 }

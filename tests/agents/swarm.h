@@ -19,8 +19,10 @@ struct swarm_host {
     struct link_context *context;
     struct link_session *session, *earlier;
     struct buffer input, plain, wire;
-    struct buffer attempts; /* struct held_attempt */
-    int fd;                 /* -1: none */
+    struct buffer attempts;      /* struct held_attempt */
+    struct buffer copies;        /* swarm_copies.c */
+    uint32_t unanswered, ranges; /* results of autonomous jobs without an ACK; the number of the last range */
+    int fd;                      /* -1: none */
     uint32_t calls, failures;
     int64_t heard_ms;
     bool has_joined, has_greeted, is_up, is_writing;
@@ -30,7 +32,8 @@ struct swarm {
     struct link_token token;
     const char *socket, *address, *claimed_name, *machine, *boot, *journal;
     uint32_t level, exit_code, started_ms;
-    bool holds, is_verbose, calls_once, is_deaf;
+    uint32_t entries, edition; /* of each inventory */
+    bool holds, is_verbose, calls_once, is_deaf, is_away, is_inventory_damaged;
     enum link_type flood; /* LINK_UNKNOWN: none */
     int epoll_fd;
     struct heap timers; /* of hosts with a connection; they come first, so that a burst of calls delays no beat */
@@ -38,6 +41,7 @@ struct swarm {
     struct random random;
     struct swarm_counts {
         uint64_t up, links, resumed, assigned, acknowledged, cancelled, refused, closed, flooded;
+        uint64_t jobs, drops, forgotten, results, pieces;
     } counts;
 };
 
@@ -49,5 +53,9 @@ void swarm_host_close(struct swarm *swarm, struct swarm_host *host);  /* and cal
 void swarm_host_finish(struct swarm *swarm, struct swarm_host *host); /* ends all its attempts */
 void swarm_host_forget(struct swarm_host *host);                      /* its attempts, and beats */
 void swarm_host_report(const struct swarm *swarm, struct swarm_host *host, const struct held_attempt *held);
+
+void swarm_copies_receive(struct swarm *swarm, struct swarm_host *host, const struct link_message *message);
+void swarm_copies_flood(struct swarm *swarm, struct swarm_host *host, uint64_t number); /* one message */
+bool swarm_copies_obey(struct swarm *swarm, struct swarm_host *host, const char *line); /* false: not such an order */
 
 #endif

@@ -58,7 +58,7 @@ void swarm_host_close(struct swarm *swarm, struct swarm_host *host)
     buffer_clear(&host->plain);
     buffer_clear(&host->wire);
     uint64_t span_ms = (uint64_t)RETRY_MS << (host->failures < RETRY_DOUBLINGS ? host->failures++ : RETRY_DOUBLINGS);
-    if (!swarm->calls_once)
+    if (!swarm->calls_once && !swarm->is_away)
         wake_in(swarm, host, (int64_t)random_below(&swarm->random, span_ms));
 }
 
@@ -148,6 +148,8 @@ static void flood(struct swarm *swarm, struct swarm_host *host)
             swarm_host_report(swarm, host, &foreign);
         else if (swarm->flood == LINK_FACTS)
             link_encode(LINK_FACTS, &facts, &host->plain);
+        else if (swarm->flood != LINK_BEAT)
+            swarm_copies_flood(swarm, host, number);
         else
             link_encode(LINK_BEAT, &(struct link_beat){.now_boot_ms = swarm_now_ms()}, &host->plain);
     }
@@ -244,6 +246,7 @@ static void on_message(struct swarm *swarm, struct swarm_host *host, const struc
     size_t count;
     if (m->type == LINK_JOINED || m->type == LINK_WELCOME || m->type == LINK_UPDATE) {
         on_welcome(swarm, host, m);
+        swarm_copies_receive(swarm, host, m);
     } else if (m->type == LINK_LEASE) {
         on_lease(swarm, host, &m->lease);
     } else if (m->type == LINK_ASSIGN) {
@@ -272,6 +275,8 @@ static void on_message(struct swarm *swarm, struct swarm_host *host, const struc
         if (swarm->is_verbose)
             (void)printf("{\"event\":\"refusal\",\"host\":\"%s\",\"code\":\"%s\",\"text\":\"%.*s\"}\n", host->name,
                          link_refusal_name(m->refusal.code), (int)strcspn(m->refusal.text, "\""), m->refusal.text);
+    } else {
+        swarm_copies_receive(swarm, host, m);
     }
 }
 

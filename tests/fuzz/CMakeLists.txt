@@ -26,7 +26,7 @@ target_compile_definitions(fuzz_resource_json PRIVATE PLUGIN_DIRECTORY="${CHRONO
 add_dependencies(fuzz_resource_json executor_shell executor_http)
 chronos_fuzz_target(fuzz_frame CORPUS frame USES chronos_transport)
 chronos_fuzz_target(fuzz_message CORPUS message USES chronos_cluster)
-chronos_fuzz_target(fuzz_link CORPUS link USES chronos_link)
+chronos_fuzz_target(fuzz_link CORPUS link USES chronos_link chronos_execute)
 chronos_fuzz_target(fuzz_snapshot CORPUS snapshot USES chronos_state)
 chronos_fuzz_target(fuzz_tokens CORPUS tokens USES chronos_auth)
 chronos_fuzz_target(fuzz_oidc CORPUS oidc USES chronos_oidc)

@@ -3,8 +3,26 @@
  *
  * The input is a token. It is also a type and a payload, in a frame with the right checksum. */
 #include "check.h"
+#include "execute/job_copy.h"
 #include "link/message.h"
 #include "transport/frame.h"
+
+/* What the receivers rely on. */
+static void check_content(const struct link_message *message)
+{
+    const struct link_range *range = &message->range;
+    struct job_copy copy;
+    struct error err;
+    if (message->type == LINK_RANGE)
+        CHECK(range->count > 0 && range->first_ms + (int64_t)range->count - 1 <= range->last_ms);
+    else if (message->type == LINK_COPY)
+        CHECK(message->copy.stage >= LINK_COPY_ACTIVE && message->copy.stage <= LINK_COPY_DROPPED &&
+              strlen(message->copy.text) < LINK_TEXT_SIZE);
+    else if (message->type == LINK_PIECE)
+        CHECK(message->piece.size <= LINK_INVENTORY_MAX && message->piece.data.size <= LINK_PIECE_MAX);
+    else if (message->type == LINK_JOB && job_copy_decode(message->order.copy, &copy, &err) == STATUS_OK)
+        CHECK(copy.start_after_ms >= 0 && !id_is_zero(&copy.spec.id));
+}
 
 static void rewrite(struct bytes frame, struct buffer *out, bool must_be_valid)
 {
@@ -13,6 +31,8 @@ static void rewrite(struct bytes frame, struct buffer *out, bool must_be_valid)
     size_t size;
     bool is_valid = link_decode(frame, LINK_NODE_FRAME_MAX, &message, &size, &err) == STATUS_OK;
     CHECK(is_valid ? size == frame.size : !must_be_valid);
+    if (is_valid)
+        check_content(&message);
     if (is_valid && message.type != LINK_UNKNOWN)
         link_encode(message.type, &message.hello, out);
 }

@@ -100,6 +100,9 @@ static void wrong_values_are_refused(void **state)
     assert_int_equal(decode_field(LINK_BEAT, 1, "\x7f\x7f\x7f\x7f\x7f\x7f\x7f\x7f", &got), STATUS_MALFORMED);
     assert_int_equal(decode_field(LINK_HELLO, 8, "no list", &got), STATUS_MALFORMED);
     assert_int_equal(decode_field(LINK_WELCOME, 5, "no-port", &got), STATUS_MALFORMED);
+    assert_int_equal(decode_field(LINK_COPY, 8, "no stage", &got), STATUS_MALFORMED);
+    assert_int_equal(decode_field(LINK_RANGE, 5, "\x01\x01\x01\x01\x01\x01\x01\x01", &got), STATUS_MALFORMED);
+    assert_int_equal(decode_field(LINK_INVENTORY, 3, "\x01\x01\x01\x01", &got), STATUS_MALFORMED);
 }
 
 static void a_token_survives_and_each_change_is_noticed(void **state)
