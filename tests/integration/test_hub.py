@@ -228,7 +228,8 @@ class OneNode(TestCase):
             swarm.reach(up=1)
             self.assertEqual(self.node.delete("/api/v1/hosts/gone-1").status, 204)
             swarm.event("refusal", code="removed")
-            swarm.event("refusal", code="unknown_key")
+            swarm.reach(refused=2)
+            self.assertEqual({event["code"] for event in swarm.events if event["event"] == "refusal"}, {"removed"})
 
 
 class Keys(TestCase):
