@@ -258,7 +258,7 @@ static void note_confirmed(struct known_copy *copy)
     copy->is_unconfirmed = copy->is_answer = false;
 }
 
-void copies_encode(struct hub *hub, struct lane *lane, struct buffer *out)
+void confirmations_encode(struct hub *hub, struct lane *lane, struct buffer *out)
 {
     struct copy_confirmation *items = malloc(CONFIRMATIONS_MAX * sizeof *items);
     struct hub_place *place;
@@ -277,7 +277,7 @@ void copies_encode(struct hub *hub, struct lane *lane, struct buffer *out)
     free(items);
 }
 
-void copies_settle(struct hub *hub, struct hub_place *place, bool has_failed)
+void confirmations_settle(struct hub *hub, struct hub_place *place, bool has_failed)
 {
     struct known_copy *copy = OWNER_OF(place, known_copy, place);
     if (copy->is_proposed && !has_failed)

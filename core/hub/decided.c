@@ -1,7 +1,6 @@
 /* Attempts and ranges of due times that an agent has decided. Their output and ACK are those of reports.c. */
 #include <stdlib.h>
 
-#include "base/codec.h"
 #include "hub/hub_internal.h"
 #include "state/copies/read.h"
 #include "state/results/report.h"
@@ -11,8 +10,6 @@ enum {
     /* Reports of one host: a burst, then one in so many ms. */
     REPORTS_BURST = 12000,
     REPORT_EVERY_MS = 5,
-    /* Retention would never delete the output of a due time in the far future. */
-    OUTPUT_AHEAD_MAX_MS = 24 * 3600 * 1000,
     BATCH_TEXTS_MAX = 128 * 1024,
 };
 
@@ -91,7 +88,8 @@ void decided_take_report(struct hub *hub, struct agent *agent, const struct link
                                   .is_catchup = message->is_catchup,
                                   .is_backlog = message->is_backlog,
                                   .has_more = message->has_more};
-    held->is_granted = message->due_ms < cluster_wall_ms(hub->config.cluster) + OUTPUT_AHEAD_MAX_MS;
+    /* Retention would never delete the output of a due time in the far future. */
+    held->is_granted = message->due_ms < cluster_wall_ms(hub->config.cluster) + REPORT_AHEAD_MAX_MS;
     if (!held->is_granted)
         taken.stream_bytes = 0;
     reports_take(hub, agent, &taken);
@@ -115,6 +113,8 @@ void decided_take_range(struct hub *hub, struct agent *agent, const struct link_
                                   .after_ms = range->after_ms,
                                   .last_ms = range->last_ms,
                                   .count = (int64_t)range->count,
+                                  .failed = (int64_t)range->failed,
+                                  .skipped = (int64_t)range->skipped,
                                   .is_backlog = range->has_more || range->count > 1,
                                   .has_more = range->has_more};
     held->report =
@@ -166,6 +166,8 @@ static struct due_report describe(const struct held *held)
                               .after_ms = due->after_ms,
                               .last_ms = due->last_ms,
                               .count = due->count,
+                              .failed = due->failed,
+                              .skipped = due->skipped,
                               .is_catchup = due->is_catchup,
                               .has_more = due->has_more,
                               .has_output = held->stage == HELD_OPEN || held->has_output,

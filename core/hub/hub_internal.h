@@ -102,7 +102,7 @@ struct held_due {
     struct id job;
     uint32_t job_version;
     int64_t due_ms, after_ms, retry_at_ms;
-    int64_t last_ms, count; /* count 0: it is no range */
+    int64_t last_ms, count, failed, skipped; /* count 0: it is no range */
     bool is_catchup, is_backlog, has_more;
 };
 
@@ -272,8 +272,8 @@ void copies_mark_all(struct hub *hub, struct agent *agent);
 void copies_refresh_jobs(struct hub *hub, struct turn_slice slice);
 void copies_work(struct hub *hub, struct agent *agent);
 void copies_forget(struct hub *hub, struct agent *agent); /* its link has ended */
-void copies_encode(struct hub *hub, struct lane *lane, struct buffer *out);
-void copies_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+void confirmations_encode(struct hub *hub, struct lane *lane, struct buffer *out);
+void confirmations_settle(struct hub *hub, struct hub_place *place, bool has_failed);
 
 /* transfers.c */
 void transfers_take_inventory(struct hub *hub, struct agent *agent, const struct link_piece *inventory);

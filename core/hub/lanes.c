@@ -125,7 +125,7 @@ static const struct {
     [LANE_PRESENCE] = {PROPOSE_REPORT, encode_presence, settle_presence},
     [LANE_REPORT] = {PROPOSE_REPORT, reports_encode, reports_settle},
     [LANE_SETUP] = {PROPOSE_REPORT, setup_encode, setup_settle},
-    [LANE_COPY] = {PROPOSE_REPORT, copies_encode, copies_settle},
+    [LANE_COPY] = {PROPOSE_REPORT, confirmations_encode, confirmations_settle},
     [LANE_DECIDED] = {PROPOSE_REPORT, decided_encode, decided_settle},
     [LANE_BACKLOG] = {PROPOSE_DECISION, decided_encode, decided_settle},
 };

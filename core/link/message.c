@@ -99,6 +99,8 @@ static const struct field range_fields[] = {
     FIELD(BOOL, link_range, has_more),
     FIELD(NUMBER, link_range, after_ms),
     FIELD(NUMBER, link_range, job_version),
+    FIELD(NUMBER, link_range, failed),
+    FIELD(NUMBER, link_range, skipped),
     {0},
 };
 static const struct field copy_fields[] = {
@@ -328,7 +330,8 @@ static bool is_report(const struct run_report *report)
 static bool is_range(const struct link_range *range)
 {
     return is_time(range->after_ms) && is_time(range->first_ms) && is_time(range->last_ms) &&
-           range->first_ms <= range->last_ms && range->count >= 1 &&
+           range->first_ms <= range->last_ms && range->failed <= range->count &&
+           range->skipped <= range->count - range->failed && range->count >= 1 &&
            range->count <= (uint64_t)(range->last_ms - range->first_ms) + 1;
 }
 

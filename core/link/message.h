@@ -136,6 +136,7 @@ struct link_range {
     bool has_more;    /* as in link_report, like the next two */
     int64_t after_ms;
     uint32_t job_version;
+    uint64_t failed, skipped; /* with the outcome PENDING, which means mixed results: parts of `count` */
 };
 
 /* The values are part of the encoding. */

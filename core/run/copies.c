@@ -107,6 +107,8 @@ static enum status parts_read(struct runner *runner, struct state_view *view, ui
         (status = state_get_job(view, &spec->id, &row, err)) != STATUS_OK ||
         (status = job_cache_get(&runner->jobs, view->state, serial, spec->version, &ret->job, err)) != STATUS_OK)
         return status;
+    /* A host with a spread, a slow clock or no link has the last due time still before it. */
+    spec->enabled |= row.disabled_reason == DISABLED_ENDED;
     ret->copy.updated_ms = row.updated_ms;
     ret->copy.pauses = buffer_bytes(&ret->pauses);
     return runner_find_team(runner, ret->job, &ret->team, err);
@@ -222,7 +224,8 @@ static void address_copy(struct job_copy *copy, const struct copy_recipient *rec
     if (rules->cron_entry.size == 0)
         return;
     copy->cron_entry = (struct bytes){rules->cron_entry.data, rules->cron_entry.size - 1};
-    copy->cron_digest = (struct bytes){row->source.digest, sizeof row->source.digest};
+    if (row->stage == COPY_PENDING) /* the digest is the order to adopt */
+        copy->cron_digest = (struct bytes){row->source.digest, sizeof row->source.digest};
     memcpy(copy->cron_path, row->source.path, sizeof copy->cron_path);
 }
 
