@@ -86,6 +86,7 @@ static enum status launch(struct keeper *keeper, struct held *held, const struct
                              ? error_set(err, STATUS_NO_MEMORY, "out of memory")
                              : adoptions_prepare(keeper->adoptions, assignment, &start, err);
     host.acts_as_cron = start.is_adopted;
+    host.is_system_line = start.is_system_line;
     if (status == STATUS_OK)
         status = supervisor_start(slot, &host, &start.assignment, lease_ms, &held->watch, err);
     adopted_start_deinit(&start);

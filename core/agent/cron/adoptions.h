@@ -79,13 +79,14 @@ must_use enum status adoptions_check(struct adoptions *adoptions, const struct i
  *     struct adopted_start start;
  *     if (adoptions_prepare(adoptions, assignment, &start, err) == STATUS_OK) {
  *         host.acts_as_cron = start.is_adopted;
+ *         host.is_system_line = start.is_system_line;
  *         status = supervisor_start(slot, &host, &start.assignment, ...);
  *         adopted_start_deinit(&start);
  *     }
  *
  * For an adopted job it checks as adoptions_check does, and fills in ${cron:...} from the crontab, as secrets. */
 struct adopted_start {
-    bool is_adopted;
+    bool is_adopted, is_system_line;
     struct run_assignment assignment;
     struct buffer memory;
 };

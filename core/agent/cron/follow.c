@@ -143,6 +143,7 @@ static enum status prepare(struct adoptions *adoptions, struct adoption *adoptio
     const struct crontab_line *line = place.marked;
     if (!allowed_has(&adoptions->config.settings->users, line->user))
         return error_set(err, STATUS_FORBIDDEN, "agent.yaml does not allow %s, the user of the line", line->user);
+    start->is_system_line = cron_path_owner(adoption->path) == NULL;
     const struct bytes secrets = {line->secrets_size > 0 ? place.crontab->secrets.data + line->secrets_begin : NULL,
                                   line->secrets_size};
     return cron_secrets_fill(secrets, &start->assignment, &start->memory, err);

@@ -8,7 +8,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "agent/supervisor/session.h"
 #include "base/logging.h"
+#include "base/secret_reference.h"
 #include "cron/system.h"
 
 #define SENDMAIL "/usr/sbin/sendmail"
@@ -21,25 +23,46 @@ static struct {
     struct account account;
     const char *job_name, *command;
     const cJSON *variables; /* NULL: the job is not adopted */
-    bool is_cronie;
+    bool is_mailto_ignored; /* it is of the session */
 } mail;
 
-const char *as_cron_pam_service(void)
+static bool is_cronie(void)
 {
-    static const char *const files[] = {"/etc/pam.d/cronie", "/etc/pam.d/crond", "/etc/pam.d/cron"};
-    struct cron_system system;
-    cron_system_read("", &system);
-    for (size_t i = system.flavour == CRON_FLAVOUR_CRONIE ? 0 : 2; i < sizeof files / sizeof *files; i++)
-        if (access(files[i], F_OK) == 0)
-            return strrchr(files[i], '/') + 1;
-    return NULL;
+    static struct cron_system system;
+    if (system.root == NULL)
+        cron_system_read("", &system);
+    return system.flavour == CRON_FLAVOUR_CRONIE;
 }
 
-void as_cron_trim_session(void)
+/* --- the session --- */
+
+/* NULL: no session. Cronie opens none for root's lines in /etc. */
+static const char *pam_service(const struct supervisor_host *host, const struct account *account)
 {
-    static const char *const names[] = {"HOME", "LOGNAME", "SHELL"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        (void)unsetenv(names[i]); /* fails only for an invalid name */
+    static const char *const files[] = {"/etc/pam.d/cronie", "/etc/pam.d/crond", "/etc/pam.d/cron"};
+    if (is_cronie() && host->is_system_line && account->uid == 0)
+        return NULL;
+    for (size_t i = is_cronie() ? 0 : 2; i < sizeof files / sizeof *files; i++)
+        if (access(files[i], F_OK) == 0)
+            return strrchr(files[i], '/') + 1;
+    return host->uses_pam ? "chronos" : NULL;
+}
+
+enum status as_cron_open_session(const struct supervisor_host *host, const struct account *account, const cJSON *config,
+                                 char **inherited, struct error *err)
+{
+    static const char *const of_cron[] = {"HOME", "LOGNAME", "SHELL"};
+    const char *service = pam_service(host, account);
+    if (service != NULL && session_open(service, account->name, err) != STATUS_OK)
+        return err->code;
+    for (size_t i = 0; i < sizeof of_cron / sizeof *of_cron; i++)
+        (void)unsetenv(of_cron[i]); /* fails only for an invalid name */
+    for (char **entry = inherited; is_cronie() && *entry != NULL; entry++)
+        if (strncmp(*entry, "LANG", strlen("LANG")) == 0 || strncmp(*entry, "LC_", strlen("LC_")) == 0)
+            (void)putenv(*entry); /* without memory the variable is missing */
+    mail.is_mailto_ignored = !is_cronie() && cJSON_GetObjectItemCaseSensitive(
+                                                 cJSON_GetObjectItemCaseSensitive(config, "env"), "MAILTO") == NULL;
+    return STATUS_OK;
 }
 
 /* --- the command --- */
@@ -72,15 +95,14 @@ static bool wrap_command(cJSON *config)
         return true;
     mail.command = cJSON_GetStringValue(cJSON_GetArrayItem(argv, cJSON_GetArraySize(argv) - 1));
     return prepend(argv, "--") && (variable("LANG") != NULL || prepend(argv, "-uLANG")) &&
-           (variable("USER") != NULL || mail.is_cronie || prepend(argv, "-uUSER")) && prepend(argv, "/usr/bin/env");
+           (variable("USER") != NULL || is_cronie() || prepend(argv, "-uUSER")) && prepend(argv, "/usr/bin/env");
 }
 
 bool as_cron_prepare(cJSON *config, const struct account *account, const struct run_assignment *assignment)
 {
-    struct cron_system system;
     cJSON *variables = cJSON_GetObjectItemCaseSensitive(config, "env");
-    cron_system_read("", &system);
-    mail.is_cronie = system.flavour == CRON_FLAVOUR_CRONIE;
+    if (is_cronie()) /* it is always the user's name there */
+        cJSON_DeleteItemFromObjectCaseSensitive(variables, "USER");
     mail.account = *account;
     mail.job_name = assignment->job_name;
     mail.variables = variables != NULL ? variables : cJSON_AddObjectToObject(config, "env");
@@ -95,48 +117,63 @@ static bool is_safe(const char *addresses)
            addresses[strspn(addresses, ADDRESS_CHARACTERS)] == '\0';
 }
 
-static int line_size(const char *text)
+/* The first line of a text of the config, with stars for its references. */
+static void write_text(FILE *out, const char *text)
 {
-    return (int)utf8_cut(text, strcspn(text, "\r\n"), HEADER_TEXT_MAX);
+    struct buffer line;
+    buffer_init(&line, RUN_ASSIGNMENT_MAX);
+    for (struct secret_piece piece; (piece = secret_next(&text)).kind != SECRET_END;)
+        buffer_append(&line, piece.kind == SECRET_LITERAL ? piece.text : "***",
+                      piece.kind == SECRET_LITERAL ? piece.size : 3);
+    if (line.size > 0)
+        (void)fprintf(out, "%.*s", (int)utf8_cut(line.data, strcspn(line.data, "\r\n"), HEADER_TEXT_MAX), line.data);
+    buffer_deinit(&line);
 }
 
 static void write_header(FILE *out, const char *name, const char *value, const char *otherwise)
 {
-    value = value != NULL && value[0] != '\0' ? value : otherwise;
-    (void)fprintf(out, "%s: %.*s\n", name, line_size(value), value);
+    (void)fprintf(out, "\n%s: ", name);
+    write_text(out, value != NULL && value[0] != '\0' ? value : otherwise);
 }
 
-static void write_headers(FILE *out, const char *from, const char *to, bool has_failed)
+static void write_variable(FILE *out, const cJSON *one)
+{
+    write_header(out, "X-Cron-Env", NULL, "<");
+    write_text(out, one->string);
+    (void)fputc('=', out);
+    write_text(out, one->valuestring);
+    (void)fputc('>', out);
+}
+
+static void write_headers(FILE *out, const char *from, const char *to)
 {
     char host[256] = "";
-    const char *command = mail.command != NULL ? mail.command : mail.job_name;
     const cJSON *one;
     (void)gethostname(host, sizeof host - 1);
-    if (mail.is_cronie)
-        (void)fprintf(out, "From: \"(Cron Daemon)\" <%s>\n", from != NULL ? from : mail.account.name);
+    if (is_cronie())
+        (void)fprintf(out, "From: \"(Cron Daemon)\" <%s>", from != NULL ? from : mail.account.name);
     else
-        write_header(out, "From", from, "root (Cron Daemon)");
-    (void)fprintf(out, "To: %s\nSubject: Cron <%s@%.*s> %.*s%s\nMIME-Version: 1.0\n", to, mail.account.name,
-                  (int)strcspn(host, "."), host, line_size(command), command,
-                  has_failed && !mail.is_cronie ? " (failed)" : "");
+        (void)fprintf(out, "From: %s", from != NULL ? from : "root (Cron Daemon)");
+    (void)fprintf(out, "\nTo: %s\nSubject: Cron <%s@%.*s> ", to, mail.account.name, (int)strcspn(host, "."), host);
+    write_text(out, mail.command != NULL ? mail.command : mail.job_name);
+    write_header(out, "MIME-Version", NULL, "1.0");
     write_header(out, "Content-Type", variable("CONTENT_TYPE"), "text/plain; charset=UTF-8");
     write_header(out, "Content-Transfer-Encoding", variable("CONTENT_TRANSFER_ENCODING"), "8bit");
-    if (mail.is_cronie)
-        (void)fputs("Auto-Submitted: auto-generated\nPrecedence: bulk\n", out);
+    if (is_cronie())
+        (void)fputs("\nAuto-Submitted: auto-generated\nPrecedence: bulk", out);
     cJSON_ArrayForEach(one, mail.variables)
         if (cJSON_IsString(one))
-            (void)fprintf(out, "X-Cron-Env: <%.*s=%.*s>\n", line_size(one->string), one->string,
-                          line_size(one->valuestring), one->valuestring);
-    (void)fputc('\n', out);
+            write_variable(out, one);
+    (void)fputs("\n\n", out);
 }
 
 /* A file in memory, so that neither a full disk nor a sendmail that reads nothing holds it up. NULL: no memory. */
-static FILE *write_message(const char *from, const char *to, struct bytes output, bool has_failed)
+static FILE *write_message(const char *from, const char *to, struct bytes output)
 {
     FILE *out = fdopen(memfd_create("mail", MFD_CLOEXEC), "w");
     if (out == NULL)
         return NULL;
-    write_headers(out, from, to, has_failed);
+    write_headers(out, from, to);
     if (fwrite(output.data, 1, output.size, out) == output.size && fseek(out, 0, SEEK_SET) == 0)
         return out;
     (void)fclose(out);
@@ -155,7 +192,7 @@ static _Noreturn void run_sendmail(int message, const char *from, const char *to
     if (dup2(message, STDIN_FILENO) < 0 || dup2(null, STDERR_FILENO) < 0 ||
         account_become(&mail.account, &ignored) != STATUS_OK)
         _exit(127);
-    if (mail.is_cronie)
+    if (is_cronie())
         (void)execl(SENDMAIL, SENDMAIL, "-FCronDaemon", "-i", "-odi", "-oem", "-oi", "-t", "-f",
                     from != NULL ? from : mail.account.name, (char *)NULL);
     else
@@ -163,10 +200,10 @@ static _Noreturn void run_sendmail(int message, const char *from, const char *to
     _exit(127);
 }
 
-static bool send_message(const char *to, struct bytes output, bool has_failed)
+static bool send_message(const char *to, struct bytes output)
 {
     const char *from = variable("MAILFROM") != NULL && is_safe(variable("MAILFROM")) ? variable("MAILFROM") : NULL;
-    FILE *message = write_message(from, to, output, has_failed);
+    FILE *message = write_message(from, to, output);
     int status = -1;
     if (message == NULL)
         return false;
@@ -177,13 +214,13 @@ static bool send_message(const char *to, struct bytes output, bool has_failed)
     return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
 }
 
-void as_cron_mail(struct bytes output, bool has_failed)
+void as_cron_mail(struct bytes output)
 {
     if (mail.variables == NULL || output.size == 0 || access(SENDMAIL, X_OK) != 0)
         return;
-    const char *to = variable("MAILTO") != NULL ? variable("MAILTO") : mail.account.name;
+    const char *to = variable("MAILTO") != NULL && !mail.is_mailto_ignored ? variable("MAILTO") : mail.account.name;
     if (to[0] != '\0' && !is_safe(to))
         LOG_ERROR("output not mailed: MAILTO is not a list of addresses", LOG_STRING("job", mail.job_name));
-    else if (to[0] != '\0' && !send_message(to, output, has_failed))
+    else if (to[0] != '\0' && !send_message(to, output))
         LOG_ERROR("output not mailed: " SENDMAIL " has failed", LOG_STRING("job", mail.job_name));
 }

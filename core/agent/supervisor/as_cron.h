@@ -4,16 +4,16 @@
 
 #include "agent/supervisor/account.h"
 
-/* The PAM service of this host's cron; NULL: it has none. */
-const char *as_cron_pam_service(void);
-/* Removes the variables from this process that cron sets itself, whatever the session says. */
-void as_cron_trim_session(void);
+/* Opens the PAM session as the host's cron does, and leaves the variables in this process that cron passes on. Only for
+ * root. `inherited`: the environment of the agent; the service manager gives cron the same. */
+must_use enum status as_cron_open_session(const struct supervisor_host *host, const struct account *account,
+                                          const cJSON *config, char **inherited, struct error *err);
 
 /* Changes the config of a shell job, which has the variables of its session already, and keeps what the mail needs.
  * Call it once, before threads start. False: out of memory. */
 must_use bool as_cron_prepare(cJSON *config, const struct account *account, const struct run_assignment *assignment);
 /* Mails the output through the host's sendmail, as the job's user. No effect without as_cron_prepare, without output,
  * with MAILTO="", and on a host without sendmail. Waits for it, at most ten minutes. */
-void as_cron_mail(struct bytes output, bool has_failed);
+void as_cron_mail(struct bytes output);
 
 #endif

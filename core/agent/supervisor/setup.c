@@ -109,15 +109,16 @@ static void give_environment(cJSON *config)
     }
 }
 
-static enum status open_session(const struct supervisor_host *host, const char *user, cJSON *config, struct error *err)
+static char **inherited; /* the environment of the keeper */
+
+static enum status open_session(const struct supervisor_host *host, const struct account *account, cJSON *config,
+                                struct error *err)
 {
-    const char *of_cron = host->acts_as_cron ? as_cron_pam_service() : NULL;
-    if ((!host->uses_pam && of_cron == NULL) || geteuid() != 0)
+    if ((!host->uses_pam && !host->acts_as_cron) || geteuid() != 0)
         return STATUS_OK;
-    if (session_open(of_cron != NULL ? of_cron : "chronos", user, err) != STATUS_OK)
+    if ((host->acts_as_cron ? as_cron_open_session(host, account, config, inherited, err)
+                            : session_open("chronos", account->name, err)) != STATUS_OK)
         return err->code;
-    if (host->acts_as_cron)
-        as_cron_trim_session();
     give_environment(config);
     process_start_record(); /* the session may have changed umask and limits */
     return STATUS_OK;
@@ -137,7 +138,7 @@ static enum status prepare_command(const struct supervisor_host *host, const str
     if (!give_user(setup, &account, wanted[0] != '\0'))
         return no_memory(err);
     account_guard_references(&account);
-    if (open_session(host, account.name, setup->config, err) != STATUS_OK)
+    if (open_session(host, &account, setup->config, err) != STATUS_OK)
         return err->code;
     return !host->acts_as_cron || as_cron_prepare(setup->config, &account, assignment) ? STATUS_OK : no_memory(err);
 }
@@ -175,6 +176,7 @@ enum status setup_make(const struct supervisor_host *host, const struct run_assi
                          "this host does not allow the executor \"%s\"; add it to executors in %.200s on the host, and "
                          "reload the agent",
                          assignment->executor, host->config_path);
+    inherited = environ;
     if (geteuid() == 0)
         environ = no_variables; /* ${env:NAME} must not read what only root may */
     ret->options = cJSON_IsObject(executor->options) ? cJSON_Duplicate(executor->options, true) : cJSON_CreateObject();

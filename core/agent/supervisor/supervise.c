@@ -369,6 +369,6 @@ void supervise(const struct supervision *supervision)
     write_result(&s);
     slot_close(&s.given.files); /* the keeper need not wait for the rest */
     (void)dispatcher_free(s.dispatcher);
-    as_cron_mail(s.output, s.attempt->report.outcome != RUN_SUCCESS);
+    as_cron_mail(s.output);
     session_close();
 }

@@ -58,8 +58,9 @@ struct supervisor_host {
     /* An existing cgroup (v2) outside that of the service, below which supervisors start: an absolute folder, or a path
      * relative to the keeper's cgroup, as in CHRONOS_RUNS_CGROUP. NULL, or not usable: they stay in the keeper's. */
     const char *cgroup;
-    uint32_t umask;    /* of jobs: the one that the agent was started with */
-    bool acts_as_cron; /* for an adopted job: the session, variables and mail of cron */
+    uint32_t umask;      /* of jobs: the one that the agent was started with */
+    bool acts_as_cron;   /* for an adopted job: the session, variables and mail of cron */
+    bool is_system_line; /* of such a job: it is not in a user's crontab */
 };
 
 /* Starts the supervisor of the attempt in a prepared slot; write "started" to the journal first. It copies all
