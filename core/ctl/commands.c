@@ -50,11 +50,12 @@ static const struct command *const commands[] = {
     &command_job_list, &command_job_get, &command_job_create, &command_job_update, &command_job_edit,
         &command_job_apply, &command_job_check, &command_job_export, &command_job_import, &command_job_delete,
         &command_job_trigger, &command_job_enable, &command_job_disable, &command_job_renew_ping_url,
-        &command_job_upcoming, &command_job_missed, &command_job_explain, &command_job_backfill, &command_job_versions,
-        &command_job_diff, &command_job_rollback, &command_job_validate_schedule,
+        &command_job_upcoming, &command_job_missed, &command_job_explain, &command_job_backfill, &command_job_hosts,
+        &command_job_versions, &command_job_diff, &command_job_rollback, &command_job_validate_schedule,
     &command_run_list, &command_run_get, &command_run_output, &command_run_cancel,
         &command_run_replay, &command_run_hosts, &command_run_pause, &command_run_resume, &command_run_give_up,
-    &command_host_list, &command_host_get, &command_host_run, &command_host_runs, &command_host_edit,
+    &command_host_list, &command_host_get, &command_host_run, &command_host_runs, &command_host_jobs,
+        &command_host_import, &command_host_drop, &command_host_edit,
         &command_host_drain, &command_host_remove, &command_host_replace, &command_host_token_create,
         &command_host_token_list, &command_host_token_revoke, &command_host_key_get, &command_host_key_rotate,
     &command_calendar_list, &command_calendar_get, &command_calendar_set, &command_calendar_delete,
@@ -86,9 +87,9 @@ static const struct command *const commands[] = {
 
 static const struct command *const old_commands[] = {&command_cluster_nodes, &command_cluster_transfer};
 static const struct old_flag old_flags[] = {
-    {global_flags, "timeout", "request-timeout"},
-    {job_flags, "timeout", "run-timeout"},
-    {job_flags, "retries", "max-attempts"},
+    {global_flags, "timeout", "request-timeout"},  {job_flags, "timeout", "run-timeout"},
+    {job_flags, "retries", "max-attempts"},        {job_update_flags, "timeout", "run-timeout"},
+    {job_update_flags, "retries", "max-attempts"},
 };
 
 const struct command_set chronosctl_commands = {

@@ -95,6 +95,8 @@ static void write_upcoming(struct json_writer *w, const struct upcoming *u)
     json_member_bool(w, "enabled", u->spec->enabled);
     json_member_string(w, "timezone", u->spec->timezone);
     schedule_write_times(w, "upcoming", u->schedule, u->slots, u->count);
+    if (schedule_has_reboot(u->schedule))
+        json_member_bool(w, "at_boot", true);
     if (u->excluded_count > 0) { /* clients of version 0.1 do not know it */
         json_key(w, "excluded");
         json_array_begin(w);

@@ -42,6 +42,9 @@ parameters:
     cursor: text 1.. - next_cursor of the previous page
     dry_run: boolean - true checks the request and stores nothing
     allow_past: boolean - true accepts a job without future due times, as an import does
+    stage: text - values of CopyStage, with commas
+    lagging: boolean - true lists only copies that lag
+    absent: boolean - true lists only those of hosts that are away or lost
     fields: text - only these fields, with commas between them
   header:
     If-Match: text matching ^(\*|"[0-9]+")$ - ETag of the version that the request is for
@@ -272,6 +275,7 @@ routes:
     takes: If-Match
     query:
       cancel: boolean - true also cancels the runs in progress
+      keep_cron_line: boolean - true leaves the line of an adopted job a comment
     "204":
     refuses: 409
   POST /api/v1/jobs/{job}/trigger:
@@ -500,6 +504,42 @@ routes:
       job: text - id or name
       status: text - names of RoundCounts, with commas
     "200": HostHistory
+  GET /api/v1/jobs/{job}/hosts:
+    id: listCopiesOfJob
+    summary: The copies of an autonomous job
+    takes: limit cursor stage lagging absent
+    "200": CopyPage
+  GET /api/v1/jobs/{job}/hosts/{host}:
+    id: getCopy
+    summary: One copy, and the results that its host has reported
+    "200": Copy
+  POST /api/v1/jobs/{job}/handover:
+    id: forceHandover
+    summary: Stop waiting for the old hosts of a job; a due time may then run twice
+    body: ForcedHandover
+    "200": Job
+    refuses: 409
+  GET /api/v1/host-jobs:
+    id: listCopies
+    summary: The copies of all autonomous jobs, by job
+    takes: limit cursor stage lagging absent
+    query:
+      host: text - name of a host
+    "200": CopyPage
+    refuses: 404
+  POST /api/v1/host-jobs/import:
+    id: importCopy
+    summary: Make an unknown or newer copy the cluster's job
+    takes: dry_run
+    body: CopyImport
+    "200": Job or map of any - the second with dry_run
+    refuses: 404 409
+  POST /api/v1/host-jobs/drop:
+    id: dropCopy
+    summary: Drop an unknown copy, or replace a newer one
+    body: CopyDrop
+    "200": Copy
+    refuses: 404 409
   GET /api/v1/host-tokens:
     id: listHostTokens
     summary: List the host tokens
@@ -1021,6 +1061,7 @@ types:
     leader_contact_ms: integer
     pauses: list 0..10 of PauseInForce - active pauses; for a scoped token the node checks at most 500 job names in pauses of other scopes
     hosts?: HostCounts - absent without hosts
+    copies?: CopyCounts
     warnings: list of text - for people
   PauseInForce:
     id: PauseId
@@ -1095,6 +1136,7 @@ types:
     timezone: text
     upcoming: list of time
     upcoming_local: list of time
+    at_boot?: boolean - the schedule has @reboot
     excluded?: list of Excluded - the first `count` times that a calendar or a pause excludes; of an endless range, the first time
   Excluded:
     time: time
@@ -1260,6 +1302,7 @@ types:
     users: list of text
     key: text
     running?: integer - open runs; not in lists
+    copies?: CopyCounts - not in lists
   HostCounts:
     all: integer
     up: integer
@@ -1277,6 +1320,45 @@ types:
     draining?: boolean
   HostReplacement:
     expires_in?: duration - default 1h
+  CopyStage: pending|active|dropping|stood_down|failed|unknown|newer
+  CopyCounts:
+    all: integer
+    lagging: integer
+    stages: map of integer - by CopyStage
+    handovers?: integer - jobs that wait for one; in the overview
+  Handover:
+    count: integer - hosts that have not given up their copies
+    hosts: list of text - at most 10
+  Copy:
+    job_id: JobId
+    job_name: text or null
+    host: text
+    host_status: up|lost|draining|paused|away
+    stage: CopyStage
+    lags: boolean - the host has not confirmed the newest change
+    version: integer or null - of the job on the host
+    last_reported: time or null - the newest due time with a result
+    detail: text or null - why it has failed or stood down
+    ranges?: list of ReportedRange - newest first; not in lists
+  ReportedRange:
+    first: time
+    last: time
+    count: integer
+    status: RunStatus
+    reason: Reason or null
+  CopyPage:
+    copies: list of Copy
+    next_cursor: text or null
+  ForcedHandover:
+    force: boolean - must be true
+  CopyImport:
+    job: JobId
+    host: text
+    name?: text - if the job's own is taken
+  CopyDrop:
+    job: JobId
+    host: text
+    keep_cron_line?: boolean
   LostHosts:
     since: time
     count: integer
@@ -1491,6 +1573,7 @@ types:
     reason?: text
     owner?: PauseOwner - its creator, from feature level 3 on; the pause covers no job outside that scope
     state?: planned|active|ended
+    warnings?: list of text
     version?: integer
     created_at?: time
     updated_at?: time
@@ -1777,6 +1860,7 @@ types:
     running: integer - runs, also those that wait for anything but an earlier run of their job
     open_runs?: OpenRuns - while runs wait
     hosts?: HostCounts
+    copies?: CopyCounts
     attention: integer
     health: HealthCounts
   HealthCounts: map of integer - jobs, by HealthState
@@ -1862,6 +1946,8 @@ job_fields:
   depends_on?: list 0..DEPENDS_ON_MAX of Parent
   ping?: Ping
   rollout?: Rollout
+  autonomous?: boolean
+  cron_entry?: text 1..
   at_once?: integer 1.. or text
   stop_after?: integer 1.. or text
 
@@ -1884,6 +1970,8 @@ job_answers:
   held: text
   health: JobHealth
   join: list of Join
+  copies: CopyCounts
+  handover: Handover
   warnings: list of text
 
 # Values for the examples: of a type or field with this name. Other values follow from the type.
@@ -1902,6 +1990,7 @@ examples:
   entry: 3f09c2a1
   Adoption: {all: true}
   Release: {all: true}
+  ForcedHandover: {force: true}
   Replay: {force: true}
   NewBackfill: {from: "2026-12-01T00:00:00Z", to: "2026-12-02T00:00:00Z"}
   NewCalendar: {timezone: Europe/Berlin, days: ["12-25", "12-26"]}

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "ctl/client/rest.h"
+#include "ctl/commands/host/copies.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
@@ -207,6 +208,21 @@ static void append_hosts(const struct invocation *invocation, const cJSON *atten
     buffer_deinit(&text);
 }
 
+static void append_copies(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+{
+    const cJSON *counts =
+        cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(attention, "counts"), "copies");
+    struct buffer text;
+    if (counts == NULL)
+        return;
+    buffer_init(&text, LINE_MAX);
+    copies_append_counts(counts, &text);
+    if (copies_need_attention(counts))
+        buffer_append_string(&text, "; see chronosctl host jobs");
+    append_line(invocation, out, "Copies:", copies_need_attention(counts) ? CELL_BAD : CELL_PLAIN, &text);
+    buffer_deinit(&text);
+}
+
 static void append_paused_rollouts(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
     const cJSON *rollout;
@@ -316,6 +332,7 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     struct table table;
     append_cluster(invocation, overview->cluster, out);
     append_hosts(invocation, overview->attention, out);
+    append_copies(invocation, overview->attention, out);
     append_paused_rollouts(invocation, overview->attention, out);
     append_counts(invocation, overview, out);
     if (cJSON_GetArraySize(items) == 0)

@@ -96,6 +96,7 @@ static int send(struct invocation *invocation, const cJSON *pause)
     int code = send_job(invocation, NULL, &request, pause, &answer, NULL);
     if (code != EXIT_CODE_OK)
         return code;
+    show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
     code = show_pause(invocation, answer, dry_run ? "is valid and would be created" : "created");
     cJSON_Delete(answer);
     return code;

@@ -116,12 +116,12 @@ enum cell_style show_status_style(const char *status)
         const char *status;
         enum cell_style style;
     } styles[] = {
-        {"success", CELL_GOOD},   {"failed", CELL_BAD},   {"timeout", CELL_BAD},    {"lost", CELL_BAD},
-        {"running", CELL_BUSY},   {"pending", CELL_BUSY}, {"skipped", CELL_FAINT},  {"cancelled", CELL_FAINT},
-        {"ok", CELL_GOOD},        {"failing", CELL_BAD},  {"held", CELL_BAD},       {"blocked", CELL_BAD},
-        {"missed", CELL_BAD},     {"silent", CELL_BAD},   {"slow", CELL_BUSY},      {"paused", CELL_FAINT},
-        {"disabled", CELL_FAINT}, {"up", CELL_GOOD},      {"draining", CELL_FAINT}, {"unknown", CELL_BAD},
-        {"away", CELL_BUSY},
+        {"success", CELL_GOOD},   {"failed", CELL_BAD},     {"timeout", CELL_BAD},    {"lost", CELL_BAD},
+        {"running", CELL_BUSY},   {"pending", CELL_BUSY},   {"skipped", CELL_FAINT},  {"cancelled", CELL_FAINT},
+        {"ok", CELL_GOOD},        {"failing", CELL_BAD},    {"held", CELL_BAD},       {"blocked", CELL_BAD},
+        {"missed", CELL_BAD},     {"silent", CELL_BAD},     {"slow", CELL_BUSY},      {"paused", CELL_FAINT},
+        {"disabled", CELL_FAINT}, {"up", CELL_GOOD},        {"draining", CELL_FAINT}, {"unknown", CELL_BAD},
+        {"away", CELL_BUSY},      {"stood_down", CELL_BAD}, {"newer", CELL_BAD},      {"dropping", CELL_BUSY},
     };
     for (size_t i = 0; status != NULL && i < sizeof styles / sizeof *styles; i++)
         if (strcmp(styles[i].status, status) == 0)

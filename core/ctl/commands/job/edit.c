@@ -8,6 +8,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/copies.h"
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
@@ -207,7 +208,8 @@ static const char *first_job_flag(const struct invocation *invocation)
         const struct flag *flag = arguments->given[i].flag, *global = invocation->set->global_flags;
         while (global->name != NULL && global != flag)
             global++;
-        if (global->name == NULL && strcmp(flag->name, "file") != 0 && strcmp(flag->name, "dry-run") != 0)
+        if (global->name == NULL && strcmp(flag->name, "file") != 0 && strcmp(flag->name, "dry-run") != 0 &&
+            strcmp(flag->name, "force") != 0)
             return flag->name;
     }
     return NULL;
@@ -297,6 +299,19 @@ static int patch_executor(struct invocation *invocation, const char *path, cJSON
     return EXIT_CODE_REFUSED;
 }
 
+/* Replaces *job by the job after the handover. */
+static int force_handover(struct invocation *invocation, cJSON **job)
+{
+    cJSON *after = NULL;
+    const char *id = member_string(*job, "id");
+    const int code = id != NULL ? copies_force_handover(invocation, id, &after) : EXIT_CODE_OK;
+    if (after != NULL) {
+        cJSON_Delete(*job);
+        *job = after;
+    }
+    return code;
+}
+
 static int send_patch(struct invocation *invocation, const char *reference, cJSON *patch,
                       struct executor_flags *executor)
 {
@@ -318,7 +333,10 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
     if (code != EXIT_CODE_OK)
         return code;
     show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
-    code = show_job_done(invocation, answer, dry_run ? "is valid and would be updated" : "updated");
+    if (!dry_run && arguments_switch(&invocation->arguments, "force", false))
+        code = force_handover(invocation, &answer);
+    if (code == EXIT_CODE_OK)
+        code = show_job_done(invocation, answer, dry_run ? "is valid and would be updated" : "updated");
     if (!dry_run)
         rollout_warn_of_open(invocation, answer);
     cJSON_Delete(answer);
@@ -381,12 +399,24 @@ static int update_from_file(struct invocation *invocation, const char *reference
     return code;
 }
 
+static int force_alone(struct invocation *invocation, const char *reference)
+{
+    cJSON *job = NULL;
+    if (arguments_switch(&invocation->arguments, "dry-run", false))
+        return complain_usage("--force alone has no dry run; chronosctl job get shows a pending handover");
+    int code = copies_force_handover(invocation, reference, &job);
+    if (code == EXIT_CODE_OK)
+        code = show_job_done(invocation, job, "waits for no handover");
+    cJSON_Delete(job);
+    return code;
+}
+
 static int run_job_update(struct invocation *invocation)
 {
     char reference[REFERENCE_SIZE];
     const char *flag = first_job_flag(invocation);
     bool file = arguments_has(&invocation->arguments, "file");
-    if (flag == NULL && !file)
+    if (flag == NULL && !file && !arguments_switch(&invocation->arguments, "force", false))
         return complain_usage("job update needs a field to change: --schedule, --command, ...; see chronosctl job "
                               "update --help");
     if (flag != NULL && file)
@@ -394,6 +424,8 @@ static int run_job_update(struct invocation *invocation)
     int code = resolve_job(invocation, invocation->arguments.operands[0], reference);
     if (code != EXIT_CODE_OK)
         return code;
+    if (flag == NULL && !file)
+        return force_alone(invocation, reference);
     return file ? update_from_file(invocation, reference) : update_from_flags(invocation, reference);
 }
 
@@ -426,7 +458,7 @@ const struct command command_job_update = {
     .operands = "JOB",
     .operands_min = 1,
     .operands_max = 1,
-    .flags = job_flags,
+    .flags = job_update_flags,
     .run = run_job_update,
     .summary = "Change the given fields of a job",
     .details =

@@ -47,7 +47,7 @@ static const struct flag layout[] = {
 };
 enum { LAYOUT_COUNT = sizeof layout / sizeof *layout };
 
-struct flag job_flags[LAYOUT_COUNT + JOB_FIELDS_MAX + 1];
+struct flag job_flags[LAYOUT_COUNT + JOB_FIELDS_MAX + 1], job_update_flags[LAYOUT_COUNT + JOB_FIELDS_MAX + 2];
 
 /* NULL: no row has this flag. */
 static const struct job_field *field_of(const char *flag)
@@ -68,6 +68,8 @@ static bool is_in_layout(const struct job_field *field)
 
 static enum flag_kind kind_of(const struct job_field *field)
 {
+    if (field->flag.value == NULL)
+        return FLAG_SWITCH;
     switch (field->value) {
     case JOB_VALUE_NUMBER:
         return job_field_is_in(field, "/rollout") ? FLAG_TEXT : FLAG_NUMBER; /* 0 takes back --first */
@@ -102,6 +104,9 @@ __attribute__((constructor)) static void fill_job_flags(void)
         else
             *out++ = layout[i];
     }
+    memcpy(job_update_flags, job_flags, sizeof job_flags);
+    job_update_flags[out - job_flags] = (struct flag){
+        "force", 0, FLAG_SWITCH, NULL, "do not wait for the old hosts of an autonomous job; a due time may run twice"};
 }
 
 void job_flag_field(const char *flag, char out[JOB_FLAG_FIELD_SIZE])

@@ -6,8 +6,8 @@
 
 #include "ctl/arguments/arguments.h"
 
-/* The flags of `job create` and `job update`. flag_table.c fills it before main; read only. */
-extern struct flag job_flags[];
+/* The flags of `job create` and `job update`. flag_table.c fills them before main; read only. */
+extern struct flag job_flags[], job_update_flags[];
 
 /* The executor as the flags describe it. */
 struct executor_flags {

@@ -10,6 +10,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/copies.h"
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
@@ -343,6 +344,10 @@ void append_member(struct invocation *invocation, const cJSON *member)
         append_health(member, &text);
     else if (strcmp(member->string, "open_runs") == 0)
         append_open_runs(member, &text);
+    else if (strcmp(member->string, "copies") == 0)
+        copies_append_counts(member, &text);
+    else if (strcmp(member->string, "handover") == 0)
+        copies_append_handover(member, &text);
     else if (strcmp(member->string, "join") == 0)
         append_join(member, &text);
     else if (strcmp(member->string, "waits_for") == 0)
@@ -464,6 +469,8 @@ static int delete_job(struct invocation *invocation, const char *text)
     api_path(&path, "jobs", reference, NULL);
     if (arguments_switch(&invocation->arguments, "cancel", false))
         query_append(&path, "cancel", "true");
+    if (arguments_switch(&invocation->arguments, "keep-cron-line", false))
+        query_append(&path, "keep_cron_line", "true");
     code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
@@ -478,7 +485,13 @@ static int delete_job(struct invocation *invocation, const char *text)
 
 static int run_job_delete(struct invocation *invocation)
 {
-    return for_each_job(invocation, delete_job);
+    const struct arguments *arguments = &invocation->arguments;
+    const int code = for_each_job(invocation, delete_job);
+    cJSON *jobs = cJSON_CreateStringArray(arguments->operands, (int)arguments->operand_count);
+    if (code != EXIT_CODE_UNREACHABLE)
+        copies_warn_of_deleted(invocation, jobs);
+    cJSON_Delete(jobs);
+    return code;
 }
 
 static int post_to_job(struct invocation *invocation, const char *text, const char *action, const char *done)
@@ -553,7 +566,9 @@ static int run_job_upcoming(struct invocation *invocation)
         if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(answer, "enabled")))
             complain(NULL, "the job is disabled: this is when it would run");
         if (cJSON_GetArraySize(instants) == 0 && cJSON_GetObjectItemCaseSensitive(answer, "excluded") == NULL)
-            complain(NULL, "the job has no further due times; it runs only when it is triggered");
+            complain(NULL, member_true(answer, "at_boot")
+                               ? "the job runs at each boot of its hosts, and when it is triggered"
+                               : "the job has no further due times; it runs only when it is triggered");
         append_instants(invocation, answer, "upcoming");
         append_excluded(invocation, answer);
     }
@@ -664,7 +679,11 @@ const struct command command_job_get = {
                "  chronosctl job get nightly -o yaml > nightly.yaml\n",
 };
 
-static const struct flag delete_flags[] = {{"cancel", 0, FLAG_SWITCH, NULL, "also cancel active runs"}, END_OF_FLAGS};
+static const struct flag delete_flags[] = {
+    {"cancel", 0, FLAG_SWITCH, NULL, "also cancel active runs"},
+    {"keep-cron-line", 0, FLAG_SWITCH, NULL, "leave the line of an adopted job a comment, so that nothing runs it"},
+    END_OF_FLAGS,
+};
 
 const struct command command_job_delete = {
     .group = "job",
@@ -675,7 +694,7 @@ const struct command command_job_delete = {
     .flags = delete_flags,
     .run = run_job_delete,
     .summary = "Delete jobs without asking",
-    .details = "Active runs continue, unless you add --cancel.\n"
+    .details = "Active runs continue, unless you add --cancel. An adopted job gives its line back to cron.\n"
                "\n"
                "Example:\n"
                "  chronosctl job delete nightly ping\n",

@@ -6,6 +6,7 @@
 
 #include "base/scalar.h"
 #include "ctl/client/rest.h"
+#include "ctl/commands/host/copies.h"
 #include "ctl/commands/job/apply.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
@@ -197,6 +198,17 @@ static int delete_all(struct invocation *invocation, cJSON *rest)
     return code;
 }
 
+static void warn_of_absent_hosts(struct invocation *invocation, const cJSON *jobs)
+{
+    cJSON *names = cJSON_CreateArray();
+    const cJSON *job;
+    cJSON_ArrayForEach(job, jobs)
+        if (names != NULL)
+            (void)cJSON_AddItemToArray(names, cJSON_CreateString(member_string(job, "name"))); /* accepts NULL */
+    copies_warn_of_deleted(invocation, names);
+    cJSON_Delete(names);
+}
+
 int prune_delete(struct invocation *invocation, const cJSON *jobs)
 {
     const cJSON *job;
@@ -212,5 +224,7 @@ int prune_delete(struct invocation *invocation, const cJSON *jobs)
     }
     int code = delete_all(invocation, rest);
     cJSON_Delete(rest);
+    if (code != EXIT_CODE_UNREACHABLE)
+        warn_of_absent_hosts(invocation, jobs);
     return code;
 }

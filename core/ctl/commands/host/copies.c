@@ -1,0 +1,274 @@
+/* job hosts and host jobs. */
+#include "ctl/commands/host/copies.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "ctl/client/resolve.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/host/host.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/terminal/name_ranges.h"
+#include "ctl/terminal/show.h"
+#include "state/hosts/match.h"
+
+enum { CELL_WIDTH_MAX = 70 };
+
+/* --- for other commands --- */
+
+void copies_append_counts(const cJSON *counts, struct buffer *out)
+{
+    const int64_t lagging = member_int(counts, "lagging", 0), handovers = member_int(counts, "handovers", 0);
+    const cJSON *stage;
+    cJSON_ArrayForEach(stage, cJSON_GetObjectItemCaseSensitive(counts, "stages"))
+        if (stage->valueint > 0)
+            buffer_appendf(out, "%s%d %s", out->size > 0 ? ", " : "", stage->valueint, stage->string);
+    if (out->size == 0)
+        buffer_append_string(out, "none");
+    if (lagging > 0)
+        buffer_appendf(out, "; %" PRId64 " %s", lagging, lagging == 1 ? "lags" : "lag");
+    if (handovers > 0)
+        buffer_appendf(out, "; %" PRId64 " %s for a handover", handovers, handovers == 1 ? "job waits" : "jobs wait");
+}
+
+void copies_append_handover(const cJSON *handover, struct buffer *out)
+{
+    const cJSON *names = cJSON_GetObjectItemCaseSensitive(handover, "hosts");
+    const int64_t more = member_int(handover, "count", 0) - cJSON_GetArraySize(names);
+    buffer_append_string(out, "waits for ");
+    name_ranges_fold(names, out);
+    if (more > 0)
+        buffer_appendf(out, " and %" PRId64 " more", more);
+    buffer_append_string(out, "; job update --force ends the wait, and a due time may then run twice");
+}
+
+bool copies_need_attention(const cJSON *counts)
+{
+    static const char *const stages[] = {"stood_down", "failed", "unknown", "newer"};
+    for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
+        if (member_int(cJSON_GetObjectItemCaseSensitive(counts, "stages"), stages[i], 0) > 0)
+            return true;
+    return member_int(counts, "handovers", 0) > 0;
+}
+
+static void warn_of_hosts(const cJSON *copies, const char *job)
+{
+    cJSON *names = cJSON_CreateArray();
+    const cJSON *copy;
+    struct buffer text;
+    cJSON_ArrayForEach(copy, copies)
+        if (names != NULL && (member_is(copy, "job_name", job) || member_is(copy, "job_id", job)))
+            (void)cJSON_AddItemToArray(names, cJSON_CreateString(member_string(copy, "host"))); /* accepts NULL */
+    buffer_init(&text, CELL_TEXT_MAX);
+    if (cJSON_GetArraySize(names) > 0)
+        name_ranges_fold(names, &text);
+    if (text.size > 0)
+        complain(job, "warning: absent hosts go on running the job until they are back: %s", text.data);
+    buffer_deinit(&text);
+    cJSON_Delete(names);
+}
+
+void copies_warn_of_deleted(struct invocation *invocation, const cJSON *jobs)
+{
+    const struct request request = {.method = "GET", .path = "/api/v1/host-jobs?stage=dropping&absent=true&limit=1000"};
+    struct response response;
+    struct error ignored; /* the jobs are deleted; an older server has no such list */
+    const cJSON *job;
+    if (cJSON_GetArraySize(jobs) == 0 || client_call(invocation->client, &request, &response, &ignored) != STATUS_OK)
+        return;
+    cJSON *answer = cJSON_ParseWithLength(response.body.data, response.body.size);
+    cJSON_ArrayForEach(job, jobs)
+        warn_of_hosts(cJSON_GetObjectItemCaseSensitive(answer, "copies"), job->valuestring);
+    cJSON_Delete(answer);
+    response_deinit(&response);
+}
+
+int copies_force_handover(struct invocation *invocation, const char *reference, cJSON **ret)
+{
+    struct buffer path;
+    api_path(&path, "jobs", reference, "/handover");
+    const struct request request = {
+        .method = "POST", .path = path.data, .body = "{\"force\": true}", .repeatable = true};
+    const int code = rest_json(invocation, NULL, &request, ret, NULL);
+    buffer_deinit(&path);
+    return code;
+}
+
+/* --- lists --- */
+
+int copies_list(struct invocation *invocation, struct buffer *path, cJSON **ret)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const bool is_unknown = arguments_switch(arguments, "unknown", false);
+    if (is_unknown && arguments_has(arguments, "stage"))
+        return complain_usage("--unknown and --stage exclude each other");
+    if (is_unknown || arguments_has(arguments, "stage"))
+        query_append(path, "stage", is_unknown ? "unknown,newer" : arguments_text(arguments, "stage"));
+    if (arguments_switch(arguments, "lagging", false))
+        query_append(path, "lagging", "true");
+    return rest_list(invocation, path->data, "copies", arguments_number(arguments, "limit", 0), ret);
+}
+
+static void add_copy_row(struct invocation *invocation, struct table *table, const cJSON *copy, bool has_job)
+{
+    const char *status = member_string(copy, "host_status"), *stage = member_string(copy, "stage");
+    const char *name = member_string(copy, "job_name");
+    table_cell(table, CELL_PLAIN, member_string(copy, "host"));
+    table_cell(table, show_status_style(status), status);
+    if (has_job)
+        table_cell(table, CELL_PLAIN, name != NULL ? name : member_string(copy, "job_id"));
+    table_cell(table, show_status_style(stage), stage);
+    if (member_int(copy, "version", 0) > 0)
+        table_cellf(table, CELL_PLAIN, "%" PRId64, member_int(copy, "version", 0));
+    else
+        table_cell(table, CELL_PLAIN, NULL);
+    table_cell(table, member_true(copy, "lags") ? CELL_BUSY : CELL_PLAIN, member_true(copy, "lags") ? "yes" : "no");
+    time_cell(invocation, table, copy, "last_reported");
+    table_cell(table, CELL_PLAIN, member_string(copy, "detail"));
+}
+
+static int show_copies(struct invocation *invocation, const cJSON *answer, bool has_job)
+{
+    static const char *const of_job[] = {"HOST", "STATUS", "STAGE", "VERSION", "LAGS", "REPORTED", "DETAIL", NULL};
+    static const char *const of_all[] = {"HOST", "STATUS",   "JOB",    "STAGE", "VERSION",
+                                         "LAGS", "REPORTED", "DETAIL", NULL};
+    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "copies"), *row;
+    struct table table;
+    if (invocation->format == FORMAT_NAME) {
+        host_append_names(invocation, rows, has_job ? "job_name" : "host");
+        return EXIT_CODE_OK;
+    }
+    if (invocation->format != FORMAT_TABLE)
+        return invocation_show(invocation, answer);
+    table_init(&table, has_job ? of_all : of_job);
+    table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : CELL_WIDTH_MAX;
+    cJSON_ArrayForEach(row, rows)
+        add_copy_row(invocation, &table, row, has_job);
+    return invocation_table(invocation, &table);
+}
+
+static int list_and_show(struct invocation *invocation, struct buffer *path, bool has_job)
+{
+    cJSON *answer = NULL;
+    int code = copies_list(invocation, path, &answer);
+    if (code == EXIT_CODE_OK)
+        code = show_copies(invocation, answer, has_job);
+    cJSON_Delete(answer);
+    buffer_deinit(path);
+    return code;
+}
+
+static int run_host_jobs(struct invocation *invocation)
+{
+    struct buffer path;
+    api_path(&path, "host-jobs", NULL, NULL);
+    if (invocation->arguments.operand_count > 0)
+        query_append(&path, "host", invocation->arguments.operands[0]);
+    return list_and_show(invocation, &path, true);
+}
+
+/* --- one copy --- */
+
+static int show_ranges(struct invocation *invocation, const cJSON *copy)
+{
+    static const char *const columns[] = {"FIRST", "LAST", "DUE TIMES", "STATUS", "REASON", NULL};
+    const cJSON *member, *ranges = cJSON_GetObjectItemCaseSensitive(copy, "ranges");
+    struct table table;
+    cJSON_ArrayForEach(member, copy)
+        if (member != ranges)
+            append_member(invocation, member);
+    if (cJSON_GetArraySize(ranges) == 0)
+        return EXIT_CODE_OK;
+    buffer_append_char(&invocation->out, '\n');
+    table_init(&table, columns);
+    cJSON_ArrayForEach(member, ranges) {
+        table_cell(&table, CELL_PLAIN, member_string(member, "first"));
+        table_cell(&table, CELL_PLAIN, member_string(member, "last"));
+        table_cellf(&table, CELL_PLAIN, "%" PRId64, member_int(member, "count", 0));
+        table_cell(&table, show_status_style(member_string(member, "status")), member_string(member, "status"));
+        table_cell(&table, CELL_PLAIN, member_string(member, "reason"));
+    }
+    return invocation_table(invocation, &table);
+}
+
+static int get_copy(struct invocation *invocation, struct buffer *path, const char *host)
+{
+    cJSON *copy = NULL;
+    int code = EXIT_CODE_OK;
+    buffer_appendf(path, "/%s", host);
+    if (!host_name_is_valid(host))
+        code = complain_usage("--host takes the name of one host");
+    else
+        code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path->data}, &copy, NULL);
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_NAME)
+        buffer_appendf(&invocation->out, "%s\n", host);
+    else if (code == EXIT_CODE_OK)
+        code = invocation->format == FORMAT_TABLE ? show_ranges(invocation, copy) : invocation_show(invocation, copy);
+    cJSON_Delete(copy);
+    buffer_deinit(path);
+    return code;
+}
+
+static int run_job_hosts(struct invocation *invocation)
+{
+    const char *host = arguments_text(&invocation->arguments, "host");
+    char reference[REFERENCE_SIZE];
+    struct buffer path;
+    const int code = resolve_job(invocation, invocation->arguments.operands[0], reference);
+    if (code != EXIT_CODE_OK)
+        return code;
+    api_path(&path, "jobs", reference, "/hosts");
+    return host != NULL ? get_copy(invocation, &path, host) : list_and_show(invocation, &path, false);
+}
+
+/* --- flags and help --- */
+
+/* clang-format off */
+#define COPY_FLAGS \
+    {"stage", 0, FLAG_TEXT, "STAGES", "only copies at one of these stages, such as failed,stood_down"}, \
+    {"lagging", 0, FLAG_SWITCH, NULL, "only copies that lack a change"}, \
+    {"limit", 0, FLAG_NUMBER, "N", "show at most N copies (default: all)"}, \
+    WIDE_FLAG
+/* clang-format on */
+
+static const struct flag job_hosts_flags[] = {
+    {"host", 0, FLAG_TEXT, "HOST", "show the copy of this host, and the results that it has reported"},
+    COPY_FLAGS,
+    END_OF_FLAGS,
+};
+
+const struct command command_job_hosts = {
+    .group = "job",
+    .name = "hosts",
+    .operands = "JOB",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = job_hosts_flags,
+    .run = run_job_hosts,
+    .summary = "List the hosts that have a copy of an autonomous job",
+    .details = "A host lags until it has confirmed the newest change of the job, its calendars, variables or pauses.\n"
+               "\n"
+               "Examples:\n"
+               "  chronosctl job hosts rotate --lagging\n"
+               "  chronosctl job hosts rotate --host web-7\n",
+};
+
+static const struct flag host_jobs_flags[] = {
+    {"unknown", 0, FLAG_SWITCH, NULL, "only jobs that the cluster does not know, or knows in an older form"},
+    COPY_FLAGS,
+    END_OF_FLAGS,
+};
+
+const struct command command_host_jobs = {
+    .group = "host",
+    .name = "jobs",
+    .operands = "[HOST]",
+    .operands_max = 1,
+    .flags = host_jobs_flags,
+    .run = run_host_jobs,
+    .summary = "List the autonomous jobs of one host, or of all",
+    .details = "Examples:\n"
+               "  chronosctl host jobs web-7\n"
+               "  chronosctl host jobs --unknown\n",
+};

@@ -1,0 +1,23 @@
+/* What commands say about the copies of autonomous jobs. Functions that return an int report their error and return an
+ * exit code. */
+#ifndef CHRONOS_CTL_COMMANDS_HOST_COPIES_H
+#define CHRONOS_CTL_COMMANDS_HOST_COPIES_H
+
+#include "ctl/client/invocation.h"
+
+/* `copies` of an answer: "498 active, 2 stood_down; 3 lag". `out` must be empty. */
+void copies_append_counts(const cJSON *counts, struct buffer *out);
+/* `handover` of a job. */
+void copies_append_handover(const cJSON *handover, struct buffer *out);
+/* Whether a person should look at copies with these counts. */
+bool copies_need_attention(const cJSON *counts);
+
+/* Warns of absent hosts that still run these deleted jobs. `jobs`: an array of names or ids. Reports no error. */
+void copies_warn_of_deleted(struct invocation *invocation, const cJSON *jobs);
+/* Ends the wait of a job for its old hosts. *ret is the job; free it with cJSON_Delete. */
+int copies_force_handover(struct invocation *invocation, const char *reference, cJSON **ret);
+
+/* *ret is {"copies": [...]} for `path`, filtered by the flags --stage, --unknown and --lagging. */
+int copies_list(struct invocation *invocation, struct buffer *path, cJSON **ret);
+
+#endif
