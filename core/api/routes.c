@@ -22,6 +22,8 @@ static const struct route *const tables[] = {
     host_routes,
     host_token_routes,
     host_run_routes,
+    copy_list_routes,
+    copy_change_routes,
     /* jobs/ */
     ping_routes,
     job_list_routes,

@@ -65,6 +65,7 @@ static bool add_host(void *arg, const struct host_row *host)
         *entry = (struct host_entry){.serial = host->serial,
                                      .state = host_state_of(host),
                                      .is_draining = host->is_draining != 0,
+                                     .is_absent = !host->is_up || host->is_away,
                                      .since_ms = host->since_ms,
                                      .change = ++table->changes};
         entry->name = keep(&at, name).data;

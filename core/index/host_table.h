@@ -23,7 +23,7 @@ bool scope_sees_host(const struct scope *scope, struct bytes host_scopes);
 struct host_entry {
     uint32_t serial;
     enum host_state state;
-    bool is_draining;
+    bool is_draining, is_absent;
     int64_t since_ms;
     uint64_t change; /* number of its newest change */
     const char *name, *token;

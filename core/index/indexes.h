@@ -7,6 +7,7 @@
 #include "base/turn.h"
 #include "cluster/cluster.h"
 #include "index/all_tags.h"
+#include "index/copy_table.h"
 #include "index/host_table.h"
 #include "index/job_metrics.h"
 #include "index/last_runs.h"
@@ -36,6 +37,7 @@ struct indexes {
     struct teams teams; /* team_census.c keeps them */
     struct team_census *team_census;
     struct host_table hosts;
+    struct copy_table copies;
     struct token_table issued;
     struct session_table sessions;
 };
@@ -59,6 +61,7 @@ struct index_ops {
     void (*close)(struct indexes *indexes);
     void (*free)(struct indexes *indexes);
 };
-extern const struct index_ops job_order_ops, job_catalog_ops, team_census_ops, timeline_ops, host_table_ops;
+extern const struct index_ops job_order_ops, job_catalog_ops, team_census_ops, timeline_ops, copy_table_ops,
+    host_table_ops;
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "api/cluster/describe.h"
 #include "api/cluster/warnings.h"
+#include "api/hosts/copies.h"
 #include "api/hosts/hosts.h"
 #include "api/request/answer.h"
 #include "api/request/audit_entry.h"
@@ -182,6 +183,7 @@ static void handle_cluster_status(void *arg, const struct http_request *request,
     write_pauses(&w, pauses, pause_count);
     write_warnings(api, &w, &status, pauses, pause_count);
     hosts_append_counts(api, &api->caller.scope, &body);
+    copies_append_counts(api, &api->caller.scope, &body);
     json_object_end(&w);
     state_view_end(&view);
     answer_json(api, request->token, 200, &body, NULL);

@@ -112,6 +112,8 @@ static void build_and_propose(struct operation *operation)
     } else if (status == STATUS_OK && is_dry) {
         answer_json_copied(change->api, operation->token, 200, &preview, NULL);
         operation_end(operation);
+    } else if (status == STATUS_OK && change->command->size == 0) {
+        on_applied(operation, &(struct outcome){.status = STATUS_OK, .message = ""});
     } else if (status != STATUS_OK ||
                operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(change->command), &err) != STATUS_OK) {
         operation_refuse(operation, &err);

@@ -19,7 +19,7 @@ struct host_change {
     struct api *api;
     const struct host_change_type *type;
     char name[HOST_NAME_TEXT_SIZE];
-    struct id execution;
+    struct id execution, job;
     char secret[LINK_TOKEN_TEXT_SIZE];
     uint32_t kept, removed;
     bool has_if_match;
@@ -28,7 +28,8 @@ struct host_change {
 
 struct host_change_type {
     const char *const *query, *const *fields; /* those that it takes; NULL: none */
-    /* Writes the command. The view has everything that was committed before the request. */
+    /* Writes the command; none: there is nothing to change. The view has everything that was committed before the
+     * request. */
     enum status (*build)(struct host_change *change, struct state_view *view, struct error *err);
     /* Writes the body after the command has taken effect; NULL: it has none. */
     enum status (*answer)(const struct host_change *change, struct state_view *view, struct buffer *out,

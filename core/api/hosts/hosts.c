@@ -12,6 +12,7 @@
 #include "link/keys.h"
 #include "job/tags.h"
 #include "execute/params.h"
+#include "state/copies/read.h"
 #include "state/hosts/match.h"
 #include "state/rows/members.h"
 
@@ -68,6 +69,7 @@ static enum status read_host(struct host_query *query, struct state_view *view, 
     struct host_row host;
     struct host_run run;
     int64_t running = 0;
+    uint32_t copies = 0;
     enum status status = host_find(view, query->name, &query->scope, &host, err);
     if (status != STATUS_OK)
         return status;
@@ -77,6 +79,9 @@ static enum status read_host(struct host_query *query, struct state_view *view, 
     while ((status = state_next_open_host_run(view, host.serial, &cursor, &run, err)) == STATUS_OK)
         running += scope_has_job(view, cursor.job, &query->scope);
     json_member_int(w, "running", running);
+    if (status == STATUS_NOT_FOUND && scope_is_all(&query->scope) &&
+        (status = state_count_host_copies(view, host.serial, &copies, err)) == STATUS_OK)
+        json_member_int(w, "autonomous_jobs", copies);
     json_object_end(w);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }

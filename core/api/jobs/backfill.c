@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/hosts/copies.h"
 #include "api/jobs/jobs.h"
 #include "api/request/answer.h"
 #include "api/request/audit_entry.h"
@@ -156,6 +157,27 @@ static enum status find_done(const struct timetable *timetable, struct done_slot
     return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* retention has deleted the rest */
 }
 
+/* Adds the slots that autonomous hosts have done. Most of them have no run. */
+static enum status find_reported(const struct filling *filling, const struct timetable *timetable,
+                                 const struct era *era, struct done_slots *done, struct error *err)
+{
+    struct done_slots all = {.times = NULL};
+    enum status status = STATUS_OK;
+    for (int64_t at_ms = filling->from_ms - 1; status == STATUS_OK && all.count < BACKFILL_SLOTS_MAX &&
+                                               era_next(era, at_ms, &at_ms) && at_ms <= filling->to_ms;)
+        status = add_done(&all, at_ms, err);
+    bool *is_done = status == STATUS_OK ? calloc(all.count + 1, sizeof *is_done) : NULL;
+    status = is_done != NULL ? copies_find_done(timetable->view, &filling->job_id, timetable->spec.serial, all.times,
+                                                all.count, is_done, err)
+                             : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    for (uint32_t i = 0; is_done != NULL && i < all.count && status == STATUS_OK; i++)
+        if (is_done[i])
+            status = add_done(done, all.times[i], err);
+    free(is_done);
+    free(all.times);
+    return status;
+}
+
 static enum status refuse_number(const struct filling *filling, struct error *err)
 {
     return error_set_field(err, STATUS_INVALID, "/to",
@@ -214,6 +236,8 @@ static enum status find_slots(struct filling *filling, struct state_view *view, 
         status = era_compile(&timetable, newest, err);
     if (status == STATUS_OK)
         status = era_calendars_open(&timetable, newest, &calendars, err);
+    if (status == STATUS_OK && !filling->with_done)
+        status = find_reported(filling, &timetable, newest, &done, err);
     if (status == STATUS_OK && !filling->with_done)
         status = find_done(&timetable, &done, err);
     if (status == STATUS_OK)

@@ -46,6 +46,8 @@ struct edit {
     struct api *api; /* counts the bytes of `text` until the edit ends */
     const struct caller *caller;
     bool dry_run, cancel, force;
+    bool keeps_cron_line;   /* of a deletion */
+    struct id copy;         /* the job takes over the copies with this id; zero: none */
     bool allows_past;       /* the job may have times that have passed */
     bool no_dependents;     /* the end of the run starts no other job */
     bool only_failed_hosts; /* of a replay */
@@ -78,6 +80,7 @@ struct edit {
     struct buffer depends; /* jobs that the job depends on after this change, as in struct job_document */
     struct long_depends long_depends;
     bool sends_depends; /* they are others than before */
+    bool is_autonomous; /* after this change */
     bool is_shown;      /* the audit log shows the written document */
     char ping_key[PING_KEY_MAX + 1];
     struct job_warnings warnings; /* about the job's new document */

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/hosts/copies.h"
 #include "api/jobs/jobs.h"
 #include "api/request/answer.h"
 #include "api/request/job_scope.h"
@@ -72,16 +73,20 @@ static bool has_document(enum edit_kind kind)
     return kind <= EDIT_ROLLBACK;
 }
 
-static enum status warn_of_dependents(struct state_view *view, uint64_t serial, struct buffer *job, struct error *err)
+static enum status warn_of_switch(const struct edit *edit, struct state_view *view, uint64_t serial, struct buffer *job,
+                                  struct error *err)
 {
     struct job_warnings warnings;
     struct job_marks marks;
     enum status status = state_get_marks(view, serial, &marks, err);
-    if (status != STATUS_OK || (marks.flags & MARKS_HAS_DEPENDENTS) == 0)
+    if (status != STATUS_OK)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     job_warnings_init(&warnings);
-    job_warnings_add(&warnings, "", "other jobs depend on this one, and stop with it");
-    job_warnings_append(&warnings, job);
+    if (edit->kind == EDIT_DISABLE && (marks.flags & MARKS_HAS_DEPENDENTS) != 0)
+        job_warnings_add(&warnings, "", "other jobs depend on this one, and stop with it");
+    copies_warn_of_absent(edit->api, &edit->caller->scope, &edit->job, &warnings);
+    if (!job_warnings_empty(&warnings))
+        job_warnings_append(&warnings, job);
     job_warnings_deinit(&warnings);
     return STATUS_OK;
 }
@@ -97,8 +102,8 @@ static enum status write_job(const struct edit *edit, struct state_view *view, s
         etag_header(row.version, etag);
         if (status == STATUS_OK && has_document(edit->kind) && !job_warnings_empty(&edit->warnings))
             job_warnings_append(&edit->warnings, body);
-        if (status == STATUS_OK && edit->kind == EDIT_DISABLE && view != NULL)
-            status = warn_of_dependents(view, row.serial, body, err);
+        if (status == STATUS_OK && (edit->kind == EDIT_DISABLE || edit->kind == EDIT_ENABLE) && view != NULL)
+            status = warn_of_switch(edit, view, row.serial, body, err);
     } else if (status == STATUS_NOT_FOUND) { /* deleted in the meantime */
         answer_write_id(JOB_ID_PREFIX, &edit->job, body);
         status = STATUS_OK;

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/hosts/copies.h"
 #include "api/hosts/hosts.h"
 #include "api/jobs/audit.h"
 #include "api/jobs/current.h"
@@ -21,6 +22,7 @@
 #include "api/runs/runs.h"
 #include "base/scalar.h"
 #include "history/run_json.h"
+#include "job/autonomous.h"
 #include "job/document.h"
 #include "job/field_errors.h"
 #include "job/hosts.h"
@@ -231,6 +233,7 @@ static bool parse_document(struct edit *edit, cJSON *input, const cJSON *stored,
     else if ((edit->allows_past ? job_finished_parse : job_document_parse)(input, stored, &defaults, ret, &code,
                                                                            errors)) {
         memcpy(edit->name, ret->spec.name, sizeof edit->name);
+        edit->is_autonomous = ret->spec.rules.is_autonomous != 0;
         keep_warnings(edit, ret);
         buffer_clear(&edit->depends);
         buffer_append(&edit->depends, ret->depends.data, ret->depends.size);
@@ -285,6 +288,8 @@ static bool check_team(struct edit *edit, const struct job_current *present, con
     if (present != NULL)
         team_warn_of_move(edit->api, present->document, team, &edit->warnings);
     hosts_warn(edit->api, &edit->caller->scope, job, team, &edit->warnings);
+    copies_warn_of_job(edit->api, &edit->caller->scope, &edit->job, &job->spec, !id_is_zero(&edit->copy),
+                       &edit->warnings);
     if (!is_new || edit->dry_run)
         return true;
     return team_census_reserve(edit->api->indexes.team_census, &edit->job, team, &edit->reservation) == STATUS_OK ||
@@ -451,11 +456,30 @@ static void propose_put(struct edit *edit, const struct job_put *put, const stru
     propose(edit, command, next);
 }
 
+/* The id stays, because runs and H depend on it. */
+static bool take_id_of_copy(struct edit *edit, struct edit_next *next)
+{
+    struct error *err = &next->refusal.err;
+    struct state_view view;
+    struct job_copies copies;
+    enum status status = state_view_begin(state_of(edit), &view, err);
+    if (status == STATUS_OK) {
+        status = state_get_job_copies(&view, &edit->copy, &copies, err);
+        state_view_end(&view);
+    }
+    if (status == STATUS_OK && (copies.serial != 0 || copies.counts[COPY_UNKNOWN] == 0))
+        status = error_set(err, STATUS_CONFLICT, "no host has an unknown job with this id");
+    edit->job = edit->copy;
+    return status == STATUS_OK || refuse(next, false);
+}
+
 /* For a POST, or a PUT with If-None-Match: *. */
 static void build_create(struct edit *edit, struct edit_next *next)
 {
     struct job_document job;
     edit->job = scheduler_new_id(edit->api->config.scheduler, edit->now_ms); /* H picks its values for it */
+    if (!id_is_zero(&edit->copy) && !take_id_of_copy(edit, next))
+        return;
     if ((edit->job_text[0] != '\0' && !check_path(edit, next)) || !parse_document(edit, edit->body, NULL, &job, next))
         return;
     bool agreed = check_rights(edit, &job, NULL, next) && check_team(edit, NULL, &job, next) &&
@@ -591,13 +615,21 @@ static bool is_by_name(const struct edit *edit)
     return !id_parse(JOB_ID_PREFIX, edit->job_text, strlen(edit->job_text), &id);
 }
 
+static enum status check_deletion(const struct edit *edit, const struct job_current *present, struct error *err)
+{
+    if (job_has_cron_entry(present->document) && edit->caller->role != ROLE_ADMINISTRATOR)
+        return error_set(err, STATUS_FORBIDDEN,
+                         "deleting an adopted job changes crontabs, so only an administrator may do it");
+    return depends_check_none(state_of(edit), present->row.serial, &edit->caller->scope, err);
+}
+
 static void build_delete(struct edit *edit, struct edit_next *next)
 {
     struct job_current present;
     struct decision decision;
     if (!read_present(edit, &present, next))
         return;
-    if (depends_check_none(state_of(edit), present.row.serial, &edit->caller->scope, &next->refusal.err) != STATUS_OK) {
+    if (check_deletion(edit, &present, &next->refusal.err) != STATUS_OK) {
         job_current_deinit(&present);
         (void)refuse(next, false); /* always returns false */
         return;
@@ -608,6 +640,8 @@ static void build_delete(struct edit *edit, struct edit_next *next)
     if (find_due(edit, present.row.serial, &decision, &delete.due, next)) {
         struct buffer *command = api_scratch(edit->api, ENTRY_SIZE_MAX);
         job_delete_encode(&delete, command);
+        if (edit->keeps_cron_line && job_has_cron_entry(present.document))
+            job_delete_keep_lines(command);
         const struct job_change change = change_of(edit, present.spec.name);
         next->audit = job_audit_document(&change, &present, NULL);
         propose(edit, command, next);
@@ -944,6 +978,10 @@ void edit_explain(const struct edit *edit, enum status refused, struct error *re
         (void)set_exists(edit, ret);
     else if (refused == STATUS_NAME_TAKEN)
         (void)set_name_taken(edit, ret);
+    else if (refused == STATUS_TOO_MANY && edit->is_autonomous)
+        (void)error_set(ret, refused,
+                        "a host can have %d autonomous jobs, with those for all hosts, and a cluster %d jobs",
+                        HOST_COPIES_MAX, JOBS_MAX);
     else if (refused == STATUS_TOO_MANY && edit->kind != EDIT_CREATE)
         (void)error_set(ret, refused, "the jobs before this one have more than %d dependencies in all",
                         LINKS_FOLLOWED_MAX);

@@ -40,11 +40,24 @@ void edit_free(struct edit *edit)
     free(edit);
 }
 
+static enum status read_copy(const struct http_request *request, struct edit *edit, struct error *err)
+{
+    char text[ID_TEXT_SIZE];
+    const enum status status = query_text(request, "copy", text, sizeof text, err);
+    if (status != STATUS_OK || text[0] == '\0')
+        return status;
+    if (edit->api->caller.role != ROLE_ADMINISTRATOR)
+        return error_set(err, STATUS_FORBIDDEN, "only an administrator may take over a copy");
+    if (!id_parse(JOB_ID_PREFIX, text, strlen(text), &edit->copy))
+        return error_set(err, STATUS_MALFORMED, "query parameter copy is a job_id from GET /api/v1/host-jobs");
+    return STATUS_OK;
+}
+
 static enum status read_queries(const struct http_request *request, struct edit *edit, struct error *err)
 {
-    static const char *const with_preview[] = {"dry_run", NULL}, *const with_delete[] = {"cancel", NULL},
-                             *const others[] = {NULL};
-    static const char *const with_job[] = {"dry_run", "allow_past", NULL};
+    static const char *const with_preview[] = {"dry_run", NULL},
+                             *const with_delete[] = {"cancel", "keep_cron_line", NULL}, *const others[] = {NULL};
+    static const char *const with_job[] = {"dry_run", "allow_past", "copy", NULL};
     bool has_preview = edit->kind <= EDIT_ROLLBACK || edit->kind == EDIT_REPLAY;
     const char *const *known = has_preview ? with_preview : edit->kind == EDIT_DELETE ? with_delete : others;
     enum status status = query_check(request, edit->kind <= EDIT_PUT ? with_job : known, err);
@@ -54,7 +67,9 @@ static enum status read_queries(const struct http_request *request, struct edit 
         (void)query_bool(request, "allow_past", &edit->allows_past, &status, err);
     if (status == STATUS_OK)
         (void)query_bool(request, "cancel", &edit->cancel, &status, err);
-    return status;
+    if (status == STATUS_OK)
+        (void)query_bool(request, "keep_cron_line", &edit->keeps_cron_line, &status, err);
+    return status == STATUS_OK ? read_copy(request, edit, err) : status;
 }
 
 static enum status read_if_match(const struct http_request *request, struct edit *edit, struct error *err)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/hosts/copies.h"
 #include "api/jobs/overview.h"
 #include "api/request/answer.h"
 #include "api/request/pagination.h"
@@ -15,6 +16,7 @@
 #include "history/quarantine.h"
 #include "job/links.h"
 #include "job/masks.h"
+#include "state/selection.h"
 
 static_assert(ETAG_HEADER_SIZE >= DECIMAL_TEXT_SIZE + sizeof "ETag: \"\"\r\n" - 1, "every version fits");
 
@@ -189,12 +191,21 @@ static void append_open_runs(const struct api *api, uint64_t serial, struct buff
     open_runs_append(&counts, out);
 }
 
+/* The search is much faster than a walk over the members. */
+static bool says_autonomous(struct bytes document)
+{
+    static const char key[] = "\"autonomous\":";
+    return memmem(document.data, document.size, key, sizeof key - 1) != NULL &&
+           document_member(document, "autonomous").size > 0;
+}
+
 static enum status write_for(struct api *api, const struct caller *caller, struct state_view *view, const struct id *id,
                              const struct job_row *row, enum plugin_reader reader, struct buffer *out,
                              struct error *err)
 {
     const uint64_t serial = row->serial;
     const bool has_health = serial != 0 && !caller->is_old_chronosctl;
+    const bool is_autonomous = view != NULL && says_autonomous(row->document);
     enum status status = job_write_stored(api, view, id, row, reader, out, err);
     if (status == STATUS_OK && has_health)
         append_open_runs(api, serial, out);
@@ -202,6 +213,8 @@ static enum status write_for(struct api *api, const struct caller *caller, struc
         status = append_health(api, caller, view, serial, row->enabled, out, err);
     if (status == STATUS_OK && has_health && view != NULL)
         status = job_join_append(view, serial, out, err);
+    if (status == STATUS_OK && has_health && view != NULL)
+        status = copies_append_of_job(api, view, &caller->scope, id, is_autonomous, out, err);
     if (status != STATUS_OK)
         return status;
     job_write_next(api, serial, out);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/hosts/copies.h"
 #include "api/hosts/hosts.h"
 #include "api/jobs/jobs.h"
 #include "api/request/answer.h"
@@ -132,6 +133,7 @@ static bool finish_attention(struct api *api, void *data, struct bytes read, str
     open_runs_append(&overview->runs, out);
     attention_scan_append_health(&overview->scan, out);
     hosts_append_counts(api, &overview->scan.caller.scope, out);
+    copies_append_counts(api, &overview->scan.caller.scope, out);
     buffer_append_string(out, "}}");
     return true;
 }

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "api/hosts/copies.h"
 #include "api/cluster/describe.h"
 #include "api/jobs/jobs.h"
 #include "api/monitoring/event_filter.h"
@@ -330,7 +331,7 @@ static void send_cluster(struct events *events, struct group *group)
         send_text(at, text);
 }
 
-/* Writes the counts of hosts into `text`, and returns their signature. */
+/* Writes the counts of hosts and copies into `text`, and returns their signature. */
 static uint64_t write_hosts(struct events *events, const struct group *group)
 {
     struct json_writer w = json_writer_on(&events->text);
@@ -341,6 +342,10 @@ static uint64_t write_hosts(struct events *events, const struct group *group)
     json_object_begin(&w);
     json_member_string(&w, "topic", "host");
     host_counts_write(&counts, &w);
+    const size_t begin = events->text.size;
+    copies_append_counts(events->api, &group->filter.scope, &events->text);
+    for (size_t at = begin; at < events->text.size; at++)
+        counts.signature = 31 * counts.signature + (uint8_t)events->text.data[at];
     json_object_end(&w);
     buffer_append_string(&events->text, "\n\n");
     return counts.signature;
@@ -348,7 +353,8 @@ static uint64_t write_hosts(struct events *events, const struct group *group)
 
 static void send_hosts(struct events *events, struct group *group)
 {
-    const uint64_t changes = events->api->indexes.hosts.changes, before = group->hosts_signature;
+    const uint64_t changes = events->api->indexes.hosts.changes + events->api->indexes.copies.changes;
+    const uint64_t before = group->hosts_signature;
     if ((group->filter.topics & TOPIC_HOST) == 0 || group->hosts_changes == changes ||
         now_ms(events) < group->hosts_ms + HOSTS_MS)
         return;

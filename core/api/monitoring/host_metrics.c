@@ -1,5 +1,6 @@
 #include "api/monitoring/host_metrics.h"
 
+#include "api/hosts/copies.h"
 #include "api/monitoring/monitoring_internal.h"
 #include "hub/hub.h"
 #include "state/hosts/read.h"
@@ -49,6 +50,19 @@ static void write_open_runs(const struct api *api, struct buffer *out)
     gauge(out, "chronos_open_host_runs", "Host runs that have not ended.", census.open_runs);
 }
 
+static void write_copies(const struct api *api, struct buffer *out)
+{
+    static const char name[] = "chronos_host_copies";
+    struct copy_counts counts;
+    copies_count(api, &counts);
+    metrics_head(out, name, "gauge", "Copies of autonomous jobs, by stage.");
+    for (int stage = 0; stage < COPY_STAGE_COUNT; stage++)
+        if (stage != COPY_DROPPED)
+            sample(out, name, "stage", copy_stage_name((enum copy_stage)stage), (uint64_t)counts.stages[stage]);
+    gauge(out, "chronos_host_copies_lagging", "Copies that lack a change.", counts.lagging);
+    gauge(out, "chronos_pending_handovers", "Jobs that wait for their old hosts.", counts.handovers);
+}
+
 static void write_ends(const struct api *api, struct buffer *out)
 {
     static const char name[] = "chronos_host_runs_total";
@@ -80,6 +94,7 @@ void host_metrics_write(const struct api *api, struct buffer *out)
 {
     write_hosts(api, out);
     write_open_runs(api, out);
+    write_copies(api, out);
     write_ends(api, out);
     write_links(api, out);
 }

@@ -42,6 +42,7 @@ parameters:
     cursor: text 1.. - next_cursor of the previous page
     dry_run: boolean - true checks the request and stores nothing
     allow_past: boolean - true accepts a job without future due times, as an import does
+    copy: text - job_id of an unknown or newer copy, which the job takes over; for administrators
     stage: text - values of CopyStage, with commas
     lagging: boolean - true lists only copies that lag
     absent: boolean - true lists only those of hosts that are away or lost
@@ -218,7 +219,7 @@ routes:
   POST /api/v1/jobs:
     id: createJob
     summary: Create a job
-    takes: dry_run allow_past Idempotency-Key
+    takes: dry_run allow_past copy Idempotency-Key
     body: NewJob
     "200": Job - with dry_run
     "201": Job
@@ -255,7 +256,7 @@ routes:
   PUT /api/v1/jobs/{job}:
     id: putJob
     summary: Replace a job; with If-None-Match, create it
-    takes: dry_run allow_past If-Match If-None-Match
+    takes: dry_run allow_past copy If-Match If-None-Match
     body: NewJob
     "200": Job
     "201": Job
@@ -517,7 +518,7 @@ routes:
     id: forceHandover
     summary: Stop waiting for the old hosts of a job; a due time may then run twice
     body: ForcedHandover
-    "200": Job
+    "200": CopyOrder
     refuses: 409
   GET /api/v1/host-jobs:
     id: listCopies
@@ -532,13 +533,13 @@ routes:
     summary: Make an unknown or newer copy the cluster's job
     takes: dry_run
     body: CopyImport
-    "200": Job or map of any - the second with dry_run
+    "200": Job
     refuses: 404 409
   POST /api/v1/host-jobs/drop:
     id: dropCopy
     summary: Drop an unknown copy, or replace a newer one
     body: CopyDrop
-    "200": Copy
+    "200": CopyOrder
     refuses: 404 409
   GET /api/v1/host-tokens:
     id: listHostTokens
@@ -1302,7 +1303,7 @@ types:
     users: list of text
     key: text
     running?: integer - open runs; not in lists
-    copies?: CopyCounts - not in lists
+    autonomous_jobs?: integer - not in lists
   HostCounts:
     all: integer
     up: integer
@@ -1320,7 +1321,7 @@ types:
     draining?: boolean
   HostReplacement:
     expires_in?: duration - default 1h
-  CopyStage: pending|active|dropping|stood_down|failed|unknown|newer
+  CopyStage: pending|active|dropping|dropped|stood_down|failed|unknown|newer
   CopyCounts:
     all: integer
     lagging: integer
@@ -1336,7 +1337,9 @@ types:
     host_status: up|lost|draining|paused|away
     stage: CopyStage
     lags: boolean - the host has not confirmed the newest change
-    version: integer or null - of the job on the host
+    since: time or null - of the stage
+    version: integer - of the job on the host; 0 if it has confirmed none
+    adopted: boolean
     last_reported: time or null - the newest due time with a result
     detail: text or null - why it has failed or stood down
     ranges?: list of ReportedRange - newest first; not in lists
@@ -1344,8 +1347,13 @@ types:
     first: time
     last: time
     count: integer
-    status: RunStatus
+    failed: integer
+    skipped: integer
+    status: RunStatus or null - null for mixed results
     reason: Reason or null
+  CopyOrder:
+    job_id: JobId
+    hosts: integer - that the request concerns
   CopyPage:
     copies: list of Copy
     next_cursor: text or null
@@ -1925,6 +1933,7 @@ types:
   HostEvent:
     topic: only host
     like: HostCounts
+    copies?: CopyCounts
   ResetEvent:
     topic: only reset
   MergedEvent:

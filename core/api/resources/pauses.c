@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/hosts/copies.h"
 #include "api/request/context.h"
 #include "api/request/job_scope.h"
 #include "api/request/pause_reach.h"
@@ -146,6 +147,8 @@ static void build_new_pause(struct resource_edit *edit, struct state_view *view,
     } else if (check_jobs(edit, view, next) && check_tags(edit, next) && check_team(edit, team, next)) {
         if (cluster_feature_level_agreed(edit->api->config.cluster) >= 3)
             add_owner(edit, team);
+        if (edit->written.failed == STATUS_OK)
+            copies_warn_of_pause(edit->api, view, &edit->caller->scope, buffer_bytes(&edit->written), &edit->warnings);
         resource_put_written(edit, RESOURCE_PAUSE, NULL, command, next);
     }
 }

@@ -215,6 +215,8 @@ static int warn_of_open_runs(struct invocation *invocation, const char *name, bo
     cJSON *host = NULL;
     const int code = host_call(invocation, "GET", "hosts", name, NULL, NULL, &host);
     const int64_t running = member_int(host, "running", 0);
+    if (member_int(host, "autonomous_jobs", 0) > 0 && member_string(host, "node_id") == NULL)
+        complain(name, "warning: the host goes on running its autonomous jobs until its agent calls a node");
     cJSON_Delete(host);
     if (running > 0)
         complain(name,

@@ -186,7 +186,11 @@ static int show_ranges(struct invocation *invocation, const cJSON *copy)
         table_cell(&table, CELL_PLAIN, member_string(member, "first"));
         table_cell(&table, CELL_PLAIN, member_string(member, "last"));
         table_cellf(&table, CELL_PLAIN, "%" PRId64, member_int(member, "count", 0));
-        table_cell(&table, show_status_style(member_string(member, "status")), member_string(member, "status"));
+        if (member_string(member, "status") != NULL)
+            table_cell(&table, show_status_style(member_string(member, "status")), member_string(member, "status"));
+        else
+            table_cellf(&table, CELL_PLAIN, "%" PRId64 " failed, %" PRId64 " skipped", member_int(member, "failed", 0),
+                        member_int(member, "skipped", 0));
         table_cell(&table, CELL_PLAIN, member_string(member, "reason"));
     }
     return invocation_table(invocation, &table);

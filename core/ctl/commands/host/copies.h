@@ -14,7 +14,7 @@ bool copies_need_attention(const cJSON *counts);
 
 /* Warns of absent hosts that still run these deleted jobs. `jobs`: an array of names or ids. Reports no error. */
 void copies_warn_of_deleted(struct invocation *invocation, const cJSON *jobs);
-/* Ends the wait of a job for its old hosts. *ret is the job; free it with cJSON_Delete. */
+/* Ends the wait of a job for its old hosts. *ret is the answer; free it with cJSON_Delete. */
 int copies_force_handover(struct invocation *invocation, const char *reference, cJSON **ret);
 
 /* *ret is {"copies": [...]} for `path`, filtered by the flags --stage, --unknown and --lagging. */

@@ -9,6 +9,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/copies.h"
+#include "ctl/commands/host/host.h"
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
@@ -299,16 +300,16 @@ static int patch_executor(struct invocation *invocation, const char *path, cJSON
     return EXIT_CODE_REFUSED;
 }
 
-/* Replaces *job by the job after the handover. */
-static int force_handover(struct invocation *invocation, cJSON **job)
+/* `job`: the answer to the change. */
+static int force_handover(struct invocation *invocation, const char *reference, cJSON *job)
 {
-    cJSON *after = NULL;
-    const char *id = member_string(*job, "id");
-    const int code = id != NULL ? copies_force_handover(invocation, id, &after) : EXIT_CODE_OK;
-    if (after != NULL) {
-        cJSON_Delete(*job);
-        *job = after;
-    }
+    cJSON *answer = NULL;
+    const char *id = member_string(job, "id");
+    const int code = copies_force_handover(invocation, id != NULL ? id : reference, &answer);
+    if (member_int(answer, "hosts", 0) > 0)
+        complain(NULL, "the job waits for no old host; until those are back, a due time may run twice");
+    cJSON_DeleteItemFromObjectCaseSensitive(job, "handover");
+    cJSON_Delete(answer);
     return code;
 }
 
@@ -334,9 +335,11 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
         return code;
     show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
     if (!dry_run && arguments_switch(&invocation->arguments, "force", false))
-        code = force_handover(invocation, &answer);
+        code = force_handover(invocation, reference, answer);
     if (code == EXIT_CODE_OK)
         code = show_job_done(invocation, answer, dry_run ? "is valid and would be updated" : "updated");
+    if (cJSON_HasObjectItem(answer, "handover"))
+        complain(NULL, "the job starts again when its old hosts have given it up; job update --force does not wait");
     if (!dry_run)
         rollout_warn_of_open(invocation, answer);
     cJSON_Delete(answer);
@@ -404,7 +407,9 @@ static int force_alone(struct invocation *invocation, const char *reference)
     cJSON *job = NULL;
     if (arguments_switch(&invocation->arguments, "dry-run", false))
         return complain_usage("--force alone has no dry run; chronosctl job get shows a pending handover");
-    int code = copies_force_handover(invocation, reference, &job);
+    int code = force_handover(invocation, reference, NULL);
+    if (code == EXIT_CODE_OK)
+        code = host_call(invocation, "GET", "jobs", reference, NULL, NULL, &job);
     if (code == EXIT_CODE_OK)
         code = show_job_done(invocation, job, "waits for no handover");
     cJSON_Delete(job);
