@@ -273,6 +273,16 @@ groups:
         annotations:
           summary: "{{ $value }} Chronos hosts are lost, more than a third of all"
 
+      - alert: ChronosCopiesNeedAttention
+        expr: >-
+          min by (job) (sum by (job, instance) (chronos_host_copies{stage=~"failed|stood_down|unknown|newer"}))
+          + min by (job) (chronos_pending_handovers) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} copies or handovers of autonomous Chronos jobs need attention"
+
       - alert: ChronosAgentLinksNearLimit
         expr: chronos_agent_links / (chronos_agent_links_max > 0) > 0.9
         for: 10m

@@ -93,7 +93,7 @@ static bool put_entry(struct copied_job *job, const struct copy_row *copy)
         (items = open_place(items, sizeof *items, at, &job->count, &job->capacity)) == NULL)
         return false;
     items[at] =
-        (struct copy_entry){copy->host, (enum copy_stage)copy->stage, copy->start_after_ms, (uint64_t)copy->held.stamp};
+        (struct copy_entry){copy->host, (enum copy_stage)copy->stage, copy->epoch, (uint64_t)copy->held.stamp};
     job->items = items;
     job->counted_in = 0;
     return true;
@@ -149,10 +149,10 @@ static void copies_reload(struct indexes *indexes)
 
 static void change_job(struct copy_table *table, const struct state_change *change)
 {
-    struct job_spec spec;
+    struct job_brief spec;
     struct error ignored; /* apply has just encoded the row */
     struct copied_job *job;
-    if (job_spec_decode(change->row, &spec, &ignored) == STATUS_OK &&
+    if (job_spec_decode_brief(change->row, &spec, &ignored) == STATUS_OK &&
         (job = copy_table_find(table, &spec.id)) != NULL) {
         job->counted_in = 0;
         table->changes++;

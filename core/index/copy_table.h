@@ -8,7 +8,7 @@
 struct copy_entry {
     uint32_t host;
     enum copy_stage stage; /* never COPY_DROPPED */
-    int64_t start_after_ms;
+    int64_t epoch;
     uint64_t stamp; /* as confirmed */
 };
 

@@ -510,6 +510,21 @@ tests:
           - exp_labels: {severity: critical, job: chronos}
             exp_annotations: {summary: "40 Chronos hosts are lost, more than a third of all"}
 
+  - name: a crontab line comes back, and later a handover waits
+    interval: 30s
+    input_series:
+      - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x120'}
+      - {series: 'chronos_host_copies{job="chronos",instance="n1",stage="active"}', values: '50x120'}
+      - {series: 'chronos_host_copies{job="chronos",instance="n1",stage="stood_down"}', values: '0x39 2x80'}
+      - {series: 'chronos_pending_handovers{job="chronos",instance="n1"}', values: '0x99 1x20'}
+    alert_rule_test:
+      - {alertname: ChronosCopiesNeedAttention, eval_time: 34m, exp_alerts: []}
+      - alertname: ChronosCopiesNeedAttention
+        eval_time: 55m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: chronos}
+            exp_annotations: {summary: "3 copies or handovers of autonomous Chronos jobs need attention"}
+
   - name: a node is nearly full of agents, and one agent keeps trying a wrong token
     interval: 30s
     input_series:

@@ -30,10 +30,9 @@ const struct host_entry *copy_host(const struct api *api, const struct copy_entr
 
 bool copy_lags(const struct copy_basis *basis, const struct copy_entry *copy, const struct host_entry *host)
 {
-    const int64_t after_ms = copy->start_after_ms > basis->all.reset_ms ? copy->start_after_ms : basis->all.reset_ms;
     if (copy->stage != COPY_ACTIVE && copy->stage != COPY_STOOD_DOWN)
         return copy->stage == COPY_PENDING || copy->stage == COPY_DROPPING;
-    return copy->stamp != copy_stamp(basis->stamp, after_ms, host != NULL && host->is_draining);
+    return copy->stamp != copy_stamp(basis->stamp, copy->epoch, host != NULL && host->is_draining);
 }
 
 /* --- counts --- */
