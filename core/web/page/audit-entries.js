@@ -7,6 +7,8 @@ const ACTIONS = {
   "job.rollback": "restored an earlier version of",
   "job.trigger": "started",
   "job.backfill": "began a backfill of",
+  "job.handover": "forced the handover of",
+  "job.drop_copy": "dropped a host's copy of",
   "backfill.delete": "stopped a backfill of",
   "execution.cancel": "cancelled a run of",
   "execution.replay": "repeated a run of",

@@ -173,6 +173,10 @@ static const struct sample {
     {"/api/v1/executions/:execution/pause", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/executions/:execution/resume", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/executions/:execution/hosts/:host/give-up", METHOD_POST, NULL, NULL, NULL},
+    /* test_hosts_autonomous.py for these */
+    {"/api/v1/jobs/:job/handover", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/host-jobs/import", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/host-jobs/drop", METHOD_POST, NULL, NULL, NULL},
     /* test_quarantine.py for this one */
     {"/api/v1/executors/:executor/release", METHOD_POST, NULL, NULL, NULL},
     /* and tests/integration/test_sign_in.py for these */
