@@ -10,7 +10,7 @@
 | CHRONOS_LAWS_STEPS | | a file with steps as a failure prints them, to play in place of random ones |
 
 Add a field in laws/features.py, an operation in laws/operations.py. laws/search.py lists the laws.
-Seeds that are multiples of 3 have a job on all hosts, and many operations on hosts.
+Seeds that are multiples of 3 have a job on all hosts, and many operations on hosts. Seeds 2, 8, 14 and so on have an autonomous job.
 """
 import itertools
 import json

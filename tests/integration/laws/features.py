@@ -1,6 +1,7 @@
 """The fields that jobs get at random, and law 8: each field takes effect in each combination, or the job is refused or warned of.
 
 To add a field, add a function with @feature here. It yields a text for each sign that the field had no effect in this step."""
+import collections
 import itertools
 from dataclasses import dataclass
 from typing import Callable
@@ -16,6 +17,7 @@ from laws.world import ONCE, SCHEDULES
 AUTOMATIC = ("schedule", "catchup", "dependency")
 ALL_HOSTS = {"hosts": ["host-*"], "all": True}
 ALL_MATCHING_HOSTS = (ALL_HOSTS, *({**ALL_HOSTS, label: value} for label, value in LABELS.items()))
+NEED_THE_CLUSTER = ("depends_on", "depends_match", "locks", "max_runs", "disable_on_failure", "ping", "rollout")
 
 
 @dataclass
@@ -41,7 +43,14 @@ def draw_fields(random, keys):
         fields.pop("schedule", None)
     if "rollout" in fields and random.random() < 0.9:
         fields["placement"] = random.choice(ALL_MATCHING_HOSTS)
+    if "autonomous" in fields and random.random() < 0.9:
+        fields = make_autonomous(random, fields)
     return {name: value for name, value in fields.items() if value}
+
+
+def make_autonomous(random, fields):
+    kept = {name: value for name, value in fields.items() if name not in NEED_THE_CLUSTER}
+    return {"schedule": "0 * * * *", **kept, "autonomous": True, "placement": random.choice((*ALL_MATCHING_HOSTS, {"hosts": [HOSTS[0]]}))}
 
 
 def draw_on_all_hosts(random):
@@ -124,6 +133,17 @@ def hosts_take_turns(world, job, rollout):
         is_last = not any(later.start > a.start and (later.execution, later.node) == (a.execution, a.node) for later in attempts)
         if rollout.keys() & {"stop_after", "first"} and a.execution == b.execution and a.result == "failed" and is_last and a.end < b.start:
             yield f"{b.node} started {b.execution} after it had failed on {a.node}"
+
+
+@feature("autonomous", 0.05, True)
+def its_hosts_have_copies_and_start_each_time_once(world, job, _):
+    hosts = {copy["host"] for copy in world.get(f"/jobs/{job.id}/hosts")["copies"]}
+    if hosts != {host.name for host in world.hosts.values() if host.matches(job.fields["placement"])}:
+        yield f"{sorted(hosts)} have copies"
+    starts = collections.Counter((attempt.node, attempt.time) for attempt in fresh_attempts(world, job, AUTOMATIC))
+    for (host, time), count in starts.items():
+        if count > job.shown["retry_policy"]["max_attempts"]:
+            yield f"{host} started it {count} times for {rfc3339(time)}"
 
 
 @feature("concurrency", 0.5, "forbid", "allow", "replace", "queue", "queue_all")

@@ -1,18 +1,20 @@
 """The operations on hosts and rollouts."""
 import copy
+import random
 
 from harness import ENDED
 
 from laws.commands import HOSTS
+from laws.features import make_autonomous
 from laws.hosts import CHANGING_HOST, LABELS, hosts_with, takers
-from laws.operations import NothingToDo, a_job, one_of, operation, perform, unless_refused
+from laws.operations import NothingToDo, a_job, change, one_of, operation, perform, unless_refused
 from laws.world import Violation
 
 
 def on_all_hosts(world, job):
     """This job if it has rollouts, or else another that has."""
     for one in (job, *world.jobs.values()):
-        if one.is_on_all and one.fields["placement"] != "all":
+        if one.is_on_all and one.fields["placement"] != "all" and "autonomous" not in one.fields:
             return one
     raise NothingToDo
 
@@ -49,6 +51,14 @@ def restart_agent(world, name, is_crash):
     agent = world.agents[name]
     agent.kill9() if is_crash else agent.stop()
     agent.start()
+
+
+@operation(0.6, 0.4, a_job(seed=range(4)), on_hosts=True)
+def hand_over(world, job, seed):
+    """Gives the due times of a job to its hosts, or takes them back."""
+    is_autonomous = "autonomous" in job.fields
+    change(world, job, job.name, {**job.fields, "autonomous": None} if is_autonomous else make_autonomous(random.Random(seed), job.fields))
+    world.api("PUT", f"/jobs/{job.id}", world.document(job))
 
 
 @operation(0.4, draw=a_job(start=("trigger", "tick"), gives_up=(False, False, True)), on_hosts=True)

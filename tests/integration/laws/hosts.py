@@ -14,8 +14,11 @@ class Host:
     labels: set = field(default_factory=lambda: set(LABELS))
     is_drained: bool = False
 
+    def matches(self, placement):
+        return fnmatch(self.name, placement["hosts"][0]) and placement.keys() & LABELS.keys() <= self.labels
+
     def takes(self, placement):
-        return not self.is_drained and fnmatch(self.name, placement["hosts"][0]) and placement.keys() & LABELS.keys() <= self.labels
+        return not self.is_drained and self.matches(placement)
 
 
 def takers(hosts, placement):

@@ -11,7 +11,7 @@ from harness import DEADLINE_S, wait_for
 from laws import host_operations  # pylint: disable=unused-import
 from laws.alerts import NOTIFIERS, check_alerts
 from laws.explain import check_explain
-from laws.features import check_fields, draw_on_all_hosts
+from laws.features import check_fields, draw_on_all_hosts, make_autonomous
 from laws.files import check_apply, check_export
 from laws.health import check_health
 from laws.hosts import CHANGING_HOST
@@ -50,6 +50,8 @@ def draw_sequence(seed):
     is_about_hosts = seed % 3 == 0
     if is_about_hosts:
         jobs[favourite]["fields"] |= draw_on_all_hosts(numbers)
+    if seed % 6 == 2:
+        jobs[favourite]["fields"] = make_autonomous(numbers, jobs[favourite]["fields"])
     steps += [{"do": "create", **job} for job in jobs.values()]
     steps += [{"do": "fail", "job": favourite, "fault": CHANGING_HOST if is_about_hosts else "always"}] * (numbers.random() < 0.6)
     steps += [draw_step(numbers, keys + [favourite] * len(keys), only_on_hosts=is_about_hosts and numbers.random() < 0.4) for _ in range(STEPS)]

@@ -185,16 +185,21 @@ class World(Stage):
             return False
         return run["reason"] not in ("paused", "no_node") and super().may_wait(run)
 
+    def activity(self):
+        busy, runs = super().activity()
+        lagging = [copy for copy in self.get("/host-jobs?lagging=true")["copies"] if copy["host"] not in self.absent]
+        return busy + [f"{copy['job_name']} lags on {copy['host']}" for copy in lagging], runs
+
     def is_held_up(self, run):
         """By an absent host or a paused rollout, or by a run that waits for one of these."""
         if "hosts" not in run or run["status"] == "pending":
-            return run["reason"] in ("waiting", "lock", "host_absent")
+            return run["reason"] in ("waiting", "lock", "host_absent", "not_reported")
         reasons = {result["reason"] for result in self.host_runs(run).values() if result["status"] == "pending"}
         if run["hosts"]["running"] or not reasons:
             return False
         if "host_absent" in reasons and self.jobs[key_of(run["job_name"])].fields.get("rollout", {}).get("wait_for_absent") == "0s":
             return False
-        return run["hosts"]["paused"] or reasons <= {"host_absent", "waiting", "rollout"}
+        return run["hosts"]["paused"] or reasons <= {"host_absent", "waiting", "rollout", "not_reported"}
 
     def host_runs(self, run):
         """By the name of the host."""

@@ -232,8 +232,8 @@ static void warn_of_runs(struct invocation *invocation, const char *job, const c
 
 void rollout_warn_of_open(struct invocation *invocation, const cJSON *job)
 {
-    if (job_hosts(job) == NULL || member_string(job, "id") == NULL)
-        return;
+    if (job_hosts(job) == NULL || member_string(job, "id") == NULL || member_true(job, "autonomous"))
+        return; /* the hosts of an autonomous job start by themselves, and the server warns of absent ones */
     warn_of_runs(invocation, member_string(job, "id"), "running");
     warn_of_runs(invocation, member_string(job, "id"), "pending");
 }
