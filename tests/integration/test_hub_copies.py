@@ -42,7 +42,7 @@ class Copies(TestCase):
         self.node.put("/api/v1/variables/PART", {"value": "one"})
         self.node.put("/api/v1/calendars/part", {"days": ["2030-01-01"]})
         with self.swarm("part") as swarm:
-            self.job("part", command="echo ${var:PART}", exclude=["part"], tags={"team": "part"})
+            self.job("part", env={"PART": "${var:PART}"}, exclude=["part"], tags={"team": "part"})
             first = swarm.event("job", variable="one", paused=0, drained=0, enabled=1, team="")
             self.node.put("/api/v1/variables/UNUSED", {"value": "x"})
             self.node.put("/api/v1/variables/PART", {"value": "two"})
