@@ -121,6 +121,8 @@ static void take_refusal(struct keeper *keeper, const struct link_refusal *refus
     bool is_final = link_refusal_is_final(refusal->code);
     note_trouble(connection, is_final || refusal->code == LINK_REFUSED_DUPLICATE ? TROUBLE_REFUSAL : TROUBLE_BUSY,
                  text);
+    if (refusal->code == LINK_REFUSED_REMOVED)
+        autonomy_erase(keeper);
     if (is_final) {
         wait_for(connection, redial_after_refusal(&connection->redial, refusal->code == LINK_REFUSED_REMOVED));
         return;
@@ -223,6 +225,7 @@ static void take_welcome(struct keeper *keeper, const struct link_welcome *welco
     inventory_relink(&keeper->inventory);
     TEXT_COPY(connection->node, welcome->node);
     held_relink(&keeper->held);
+    autonomy_relink(&keeper->autonomy);
     LOG_INFO("connected", LOG_STRING("node", welcome->node), LOG_STRING("address", connection->redial.target));
     tell_service("connected to", welcome->node);
 }
@@ -247,7 +250,7 @@ static void beat(struct keeper *keeper)
 {
     struct connection *connection = &keeper->connection;
     double load = 0;
-    struct link_beat message = {.now_boot_ms = boottime_ms(), .running = held_running(&keeper->held)};
+    struct link_beat message = {.now_boot_ms = boottime_ms(), .running = keeper_running(keeper)};
     if (getloadavg(&load, 1) == 1)
         message.load_thousandths = (uint32_t)(load * 1000);
     uplink_send(&connection->uplink, LINK_BEAT, &message);
@@ -267,6 +270,8 @@ static void take_lease(struct keeper *keeper, const struct link_lease *lease)
 static void take_message(struct keeper *keeper, const struct link_message *message)
 {
     keeper->connection.unanswered_ms = 0;
+    if (keeper->connection.stage == CONNECTION_UP)
+        autonomy_take(keeper, message);
     if (message->type == LINK_REFUSAL)
         take_refusal(keeper, &message->refusal);
     else if (keeper->connection.stage != CONNECTION_UP && message->type == LINK_WELCOME)

@@ -130,13 +130,14 @@ static void answer(const struct keeper *keeper, const char *error)
     json_member_string(&w, "version", CHRONOS_VERSION);
     write_link(&keeper->connection, &w);
     json_member_bool(&w, "paused", keeper->journal.is_paused);
-    json_member_int(&w, "running", held_running(&keeper->held));
+    json_member_int(&w, "running", keeper_running(keeper));
     write_names("users", &keeper->settings.users, &w);
     write_names("executors", &keeper->settings.executors, &w);
     if (keeper->reload_error[0] != '\0')
         json_member_string(&w, "reload_error", keeper->reload_error);
     if (error != NULL)
         json_member_string(&w, "error", error);
+    copies_describe(keeper->autonomy.copies, &w);
     write_runs(keeper, &w);
     json_object_end(&w);
     (void)fd_send_some(keeper->control.client, &out); /* it fits into the socket's buffer */

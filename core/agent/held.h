@@ -6,6 +6,7 @@
 #include <poll.h>
 
 #include "agent/journal.h"
+#include "agent/supervisor/supervisor.h"
 #include "link/message.h"
 
 struct keeper;
@@ -55,6 +56,11 @@ int64_t held_work(struct keeper *keeper);
 
 /* Sets outcome and exit code of an open record: RUN_RUNNING, or its result. */
 void held_describe(const struct held_list *list, struct journal_record *record);
+
+/* As supervisor_start, with what agent.yaml allows; for all attempts. CONFLICT: cron has the job's line. */
+must_use enum status held_launch(struct keeper *keeper, struct supervisor_slot slot,
+                                 const struct run_assignment *assignment, int64_t lease_ms, int *ret_watch,
+                                 struct error *err);
 
 /* For held_start.c. */
 struct held *held_find(const struct held_list *list, const struct link_attempt *attempt);

@@ -56,12 +56,14 @@ static struct supervisor_executor describe_executor(const char *name, const cJSO
     };
 }
 
-static enum status launch(struct keeper *keeper, struct held *held, const struct run_assignment *assignment,
-                          int64_t lease_ms, struct error *err)
+enum status held_launch(struct keeper *keeper, struct supervisor_slot slot, const struct run_assignment *assignment,
+                        int64_t lease_ms, int *ret_watch, struct error *err)
 {
     const struct settings *settings = &keeper->settings;
     struct supervisor_executor executors[ALLOWED_MAX];
     const char *users[ALLOWED_MAX];
+    if (keeper->settings.users.count == 0)
+        return error_set(err, STATUS_FORBIDDEN, "%s allows no user", keeper->paths->settings);
     cJSON *options = cJSON_Parse(settings->options), *plugins = cJSON_Parse(settings->plugins);
     for (uint32_t i = 0; i < settings->executors.count; i++)
         executors[i] = describe_executor(settings->executors.names[i], options, plugins);
@@ -80,7 +82,6 @@ static enum status launch(struct keeper *keeper, struct held *held, const struct
         .cgroup = getenv("CHRONOS_RUNS_CGROUP"),
         .umask = keeper->umask,
     };
-    struct supervisor_slot slot = {keeper->held.folder, held->record.slot};
     struct adopted_start start = {0};
     enum status status = options == NULL || plugins == NULL
                              ? error_set(err, STATUS_NO_MEMORY, "out of memory")
@@ -88,7 +89,7 @@ static enum status launch(struct keeper *keeper, struct held *held, const struct
     host.acts_as_cron = start.is_adopted;
     host.is_system_line = start.is_system_line;
     if (status == STATUS_OK)
-        status = supervisor_start(slot, &host, &start.assignment, lease_ms, &held->watch, err);
+        status = supervisor_start(slot, &host, &start.assignment, lease_ms, ret_watch, err);
     adopted_start_deinit(&start);
     cJSON_Delete(options);
     cJSON_Delete(plugins);
@@ -113,9 +114,7 @@ static enum status check(const struct keeper *keeper, const struct link_assign *
 {
     if (assignment->attempt != assign->attempt.number || id_compare(&assignment->execution, &assign->attempt.run) != 0)
         return error_set(err, STATUS_INVALID, "the assignment is for another attempt");
-    if (keeper->settings.users.count == 0)
-        return error_set(err, STATUS_FORBIDDEN, "%s allows no user", keeper->paths->settings);
-    if (held_running(&keeper->held) >= keeper->settings.max_runs)
+    if (keeper_running(keeper) >= keeper->settings.max_runs)
         return error_set(err, STATUS_TOO_MANY, "the host has %u runs, as many as max_runs of %s allows",
                          keeper->settings.max_runs, keeper->paths->settings);
     return STATUS_OK;
@@ -135,7 +134,8 @@ static enum status start(struct keeper *keeper, struct held *held, const struct 
         find_slot(&keeper->held, &held->record.slot, err) != STATUS_OK ||
         journal_add(&keeper->journal, &held->record, &held->index, err) != STATUS_OK)
         return err->code;
-    return launch(keeper, held, &assignment, assign->lease_boot_ms, err);
+    return held_launch(keeper, (struct supervisor_slot){keeper->held.folder, held->record.slot}, &assignment,
+                       assign->lease_boot_ms, &held->watch, err);
 }
 
 static void refuse(struct keeper *keeper, struct held *held, struct error *err)

@@ -18,6 +18,11 @@
 
 enum { AT_SIGNALS, AT_LINK, AT_INVENTORY, AT_CONTROL, AT_HELD };
 
+uint32_t keeper_running(const struct keeper *keeper)
+{
+    return held_running(&keeper->held) + copies_running(keeper->autonomy.copies);
+}
+
 void keeper_reload(struct keeper *keeper)
 {
     struct error err;
@@ -69,18 +74,12 @@ static int64_t earlier(int64_t a_ms, int64_t b_ms)
     return a_ms < b_ms ? a_ms : b_ms;
 }
 
-static int64_t work_on_crontabs(struct keeper *keeper)
-{
-    const int64_t next_ms = adoptions_work(keeper->adoptions);
-    return next_ms == INT64_MAX ? next_ms : boottime_ms() + next_ms - walltime_ms();
-}
-
 /* Does what is due, and returns when more will be. */
 static int64_t work(struct keeper *keeper)
 {
     int64_t next_ms = connection_work(keeper);
     next_ms = earlier(next_ms, held_work(keeper));
-    next_ms = earlier(next_ms, work_on_crontabs(keeper)); /* after all that starts runs */
+    next_ms = earlier(next_ms, autonomy_work(keeper));
     next_ms = earlier(next_ms, inventory_work(keeper));
     if (keeper->connection.stage == CONNECTION_WAITING)
         next_ms = earlier(next_ms, keeper->connection.deadline_ms);
@@ -90,16 +89,18 @@ static int64_t work(struct keeper *keeper)
 /* False: stop. */
 static bool wait_and_handle(struct keeper *keeper, int64_t until_ms)
 {
-    static struct pollfd fds[AT_HELD + JOURNAL_RECORDS];
+    static struct pollfd fds[AT_HELD + JOURNAL_RECORDS + COPIES_RUNNING_MAX];
     fds[AT_SIGNALS] = (struct pollfd){.fd = keeper->signals, .events = POLLIN};
     fds[AT_INVENTORY] = inventory_pollfd(&keeper->inventory);
     fds[AT_LINK] = uplink_pollfd(&keeper->connection.uplink);
     fds[AT_CONTROL] = control_pollfd(&keeper->control);
     uint32_t count = held_pollfds(&keeper->held, fds + AT_HELD);
+    uint32_t of_copies = copies_pollfds(keeper->autonomy.copies, fds + AT_HELD + count);
     int64_t left_ms = earlier(until_ms - boottime_ms(), INT_MAX);
-    if (poll(fds, AT_HELD + count, left_ms > 0 ? (int)left_ms : 0) <= 0)
+    if (poll(fds, AT_HELD + count + of_copies, left_ms > 0 ? (int)left_ms : 0) <= 0)
         return true;
     held_handle(keeper, fds + AT_HELD, count); /* first, because messages change the list */
+    copies_handle(keeper->autonomy.copies, fds + AT_HELD + count, of_copies);
     if (fds[AT_INVENTORY].revents != 0)
         inventory_handle(keeper);
     if (fds[AT_LINK].revents & ~POLLOUT)
@@ -139,7 +140,8 @@ static enum status open_files(struct keeper *keeper, struct error *err)
     if (keeper->journal.renewal != NULL)
         LOG_WARN("the journal has a new id; attempts that it lacks count as lost, and do not start again",
                  LOG_STRING("cause", keeper->journal.renewal));
-    if (open_adoptions(keeper, err) != STATUS_OK || held_open(keeper, err) != STATUS_OK)
+    if (open_adoptions(keeper, err) != STATUS_OK || held_open(keeper, err) != STATUS_OK ||
+        autonomy_open(keeper, err) != STATUS_OK)
         return err->code;
     return control_open(&keeper->control, keeper->paths, err);
 }
@@ -160,7 +162,7 @@ static int run(struct keeper *keeper)
     loop(keeper);
     (void)service_manager_tell("STOPPING=1");
     service_manager_close();
-    LOG_INFO("agent stopped; running commands continue", LOG_U64("running", held_running(&keeper->held)));
+    LOG_INFO("agent stopped; running commands continue", LOG_U64("running", keeper_running(keeper)));
     return AGENT_EXIT_OK;
 }
 
@@ -180,6 +182,7 @@ int keeper_main(const struct paths *paths)
     connection_init(&keeper->connection);
     int code = run(keeper);
     control_close(&keeper->control);
+    autonomy_close(&keeper->autonomy);
     adoptions_close(keeper->adoptions);
     inventory_deinit(&keeper->inventory);
     uplink_deinit(&keeper->connection.uplink);

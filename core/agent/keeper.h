@@ -4,10 +4,12 @@
  *   keeper.c       start, loop and stop
  *   connection.c   dials, greets and beats
  *   held.c         the attempts that the journal has open
+ *   autonomous/    the jobs that it schedules by itself
  *   control.c      answers status, pause and resume */
 #ifndef CHRONOS_AGENT_KEEPER_H
 #define CHRONOS_AGENT_KEEPER_H
 
+#include "agent/autonomous/autonomy.h"
 #include "agent/connection.h"
 #include "agent/control.h"
 #include "agent/cron/adoptions.h"
@@ -30,10 +32,12 @@ struct keeper {
     struct adoptions *adoptions;
     struct connection connection;
     struct held_list held;
+    struct autonomy autonomy;
     struct control control;
 };
 
-int keeper_main(const struct paths *paths); /* returns the exit code */
+int keeper_main(const struct paths *paths);           /* returns the exit code */
+uint32_t keeper_running(const struct keeper *keeper); /* attempts, assigned and autonomous */
 /* Reads agent.yaml and the identity again. After an error, the previous content stays in use. */
 void keeper_reload(struct keeper *keeper);
 

@@ -45,9 +45,10 @@ static void print_link(const cJSON *answer)
         (void)printf("The agent tries again in %s.\n", in_seconds(number(answer, "next_try_ms"), time));
     int64_t ahead_ms = number(answer, "clock_ahead_ms");
     if (llabs(ahead_ms) >= CLOCK_SKEW_SHOWN_MS)
-        (void)printf(
-            "This host's clock was %s %s the cluster's when it connected; check NTP. Runs still start on time.\n",
-            in_seconds(llabs(ahead_ms), time), ahead_ms > 0 ? "ahead of" : "behind");
+        (void)printf("This host's clock was %s %s the cluster's when it connected; check NTP. %s\n",
+                     in_seconds(llabs(ahead_ms), time), ahead_ms > 0 ? "ahead of" : "behind",
+                     member(answer, "autonomous") != NULL ? "Autonomous jobs follow the host's clock."
+                                                          : "Runs still start on time.");
 }
 
 static void print_names(const char *label, const cJSON *names)
@@ -75,6 +76,34 @@ static void print_run(const cJSON *run)
     (void)puts(cJSON_IsTrue(member(run, "reported")) || strcmp(status, "running") == 0 ? "" : ", not reported yet");
 }
 
+static void print_copy(const cJSON *copy)
+{
+    char name[JOURNAL_JOB_SIZE], message[ERROR_MESSAGE_SIZE];
+    const char *next = control_text(copy, "next_due_at");
+    TEXT_COPY(name, control_text(copy, "name"));
+    TEXT_COPY(message, control_text(copy, "message"));
+    text_make_printable(name);
+    text_make_printable(message);
+    (void)printf("%-19.19s%c  %-10s  %7d  %7lld  %s%s%s\n", next[0] != '\0' ? next : "-", next[0] != '\0' ? 'Z' : ' ',
+                 control_text(copy, "stage"), (int)number(copy, "running"), (long long)number(copy, "backlog"), name,
+                 message[0] != '\0' ? ": " : "", message);
+}
+
+static void print_copies(const cJSON *autonomous)
+{
+    const cJSON *copy, *copies = member(autonomous, "jobs");
+    const int hidden = (int)number(autonomous, "count") - cJSON_GetArraySize(copies);
+    (void)printf("Autonomous jobs: %d. Due times that are not reported yet: %lld.\n", (int)number(autonomous, "count"),
+                 (long long)number(autonomous, "backlog"));
+    if (member(autonomous, "problem") != NULL)
+        (void)printf("None of them starts: %s.\n", control_text(autonomous, "problem"));
+    (void)printf("\n%-20s  %-10s  %7s  %7s  %s\n", "NEXT", "STAGE", "RUNNING", "BACKLOG", "JOB");
+    cJSON_ArrayForEach(copy, copies)
+        print_copy(copy);
+    if (hidden > 0)
+        (void)printf("... and %d more\n", hidden);
+}
+
 static void print_answer(const cJSON *answer)
 {
     const cJSON *run, *runs = member(answer, "runs");
@@ -86,9 +115,11 @@ static void print_answer(const cJSON *answer)
                      control_text(answer, "reload_error"));
     print_names("Users", member(answer, "users"));
     print_names("Executors", member(answer, "executors"));
-    if (cJSON_GetArraySize(runs) == 0)
+    if (member(answer, "autonomous") != NULL)
+        print_copies(member(answer, "autonomous"));
+    else if (cJSON_GetArraySize(runs) == 0)
         (void)puts("No runs yet.");
-    else
+    if (cJSON_GetArraySize(runs) > 0)
         (void)printf("\n%-20s  %-31s  %-9s  %s\n", "STARTED", "RUN", "STATUS", "JOB");
     cJSON_ArrayForEach(run, runs)
         print_run(run);

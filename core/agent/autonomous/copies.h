@@ -1,79 +1,111 @@
-/* The keeper's copies of autonomous jobs. The keeper alone decides what is due, and starts each due time at most once.
- * One thread. Times are on the host's wall clock.
+/* The keeper's copies of autonomous jobs. The keeper alone decides what is due, starts each due time at most once, and
+ * keeps the results until a node has stored them (docs/internals/autonomy.md). One thread.
  *
- * The functions that change a copy change only memory. copies_sync makes all changes durable with one sync; the keeper
- * calls it before each start, and before it tells a node about a copy. */
+ *   copies.c      the list; a copy arrives, changes and goes       runs.c      starts and ends attempts
+ *   timetable.c   schedules, calendars and zones                   backlog.c   results, and their limit
+ *   decide.c      what is due; steps of the clock                  details.c   the output of results
+ *   store.c       the files; record.c has their bytes              reports.c   messages to and from a node
+ *   autonomy.c    joins all this to the keeper and the crontabs
+ *
+ * Changes reach the disk in copies_work, before a command starts and before a node hears of them. */
 #ifndef CHRONOS_AGENT_AUTONOMOUS_COPIES_H
 #define CHRONOS_AGENT_AUTONOMOUS_COPIES_H
 
+#include <poll.h>
+
+#include "agent/machine.h"
+#include "agent/supervisor/supervisor.h"
 #include "execute/job_copy.h"
+#include "link/message.h"
+#include "schedule/zone.h"
 
-enum { KEPT_TEXT_SIZE = 256, KEPT_INTENT_SIZE = 64 };
-
-/* The values are stored on disk. */
-enum kept_stage {
-    KEPT_TO_ADOPT, /* a new copy with cron_entry; nothing is due until copy_start_after */
-    KEPT_ACTIVE,
-    KEPT_STOOD_DOWN, /* nothing is due; `text` says why */
-    KEPT_FAILED,     /* likewise. A new copy from a node makes it TO_ADOPT again, if it has cron_entry */
-    KEPT_DROPPED,    /* job and secrets are erased; it stays until its runs and its last due time are reported */
+enum {
+    COPIES_RUNNING_MAX = 512,    /* attempts of all copies */
+    COPY_RUNS_MAX = 128,         /* of one copy that run or wait */
+    BACKLOG_RESULTS_MAX = 288,   /* results and ranges of one copy */
+    BACKLOG_RESULTS_WHOLE = 200, /* the newest of them are never merged */
+    BACKLOG_FAILURES_WHOLE = 32, /* nor are the newest failures */
+    BACKLOG_OUTPUT_MAX = 64 << 20,
+    CLOCK_WAIT_MS = 10 * 60 * 1000, /* after a boot, for a clock that is behind */
 };
 
-/* An order to drop a copy. The keeper drops a copy without cron_entry at once. One with cron_entry continues until the
- * crontab code calls copy_drop. A new copy from a node withdraws the order. The values are stored on disk. */
+/* What the copies need of the machine. */
+struct copies_host {
+    void *arg;
+    const char *data_dir, *runs_dir; /* borrowed; both exist */
+    uint8_t boot_id[BOOT_ID_SIZE];
+    struct zone_loader zones;
+    int64_t (*wall_ms)(void *arg);
+    int64_t (*boot_ms)(void *arg);
+    bool (*is_paused)(void *arg);
+    uint32_t (*places)(void *arg);                    /* for running attempts of copies */
+    uint32_t (*assigned)(void *arg, const char *job); /* running attempts of the job that a node has assigned */
+    void (*replace_assigned)(void *arg, const char *job);
+    /* As supervisor_start. CONFLICT: cron has the line. */
+    enum status (*launch)(void *arg, struct supervisor_slot slot, const struct run_assignment *assignment,
+                          int *ret_watch, struct error *err);
+    bool (*can_send)(void *arg); /* a link is up, and has room */
+    void (*send)(void *arg, enum link_type type, const void *body);
+};
+
+/* The values of both are stored. */
+enum kept_stage {
+    KEPT_TO_ADOPT, /* cron has the line; nothing is due */
+    KEPT_ACTIVE,
+    KEPT_STOOD_DOWN, /* due times are skipped */
+    KEPT_FAILED,     /* its adoption; nothing is due */
+    KEPT_DROPPED,    /* job and secrets are erased; it stays until a node has its results and its last due time */
+};
 enum kept_order { KEPT_STAY, KEPT_DROP_RESTORE_LINE, KEPT_DROP_KEEP_COMMENT };
 
 /* Read its members freely; change them only through the functions below. */
 struct kept_copy {
     struct id id; /* of the job */
+    bool is_adopted;
     enum kept_stage stage;
-    enum kept_order order;
-    int64_t mark_ms;                  /* each due time up to this one is decided */
-    int64_t stop_ms;                  /* no later due time starts; INT64_MAX: no end */
-    char text[KEPT_TEXT_SIZE];        /* for people */
-    uint8_t intent[KEPT_INTENT_SIZE]; /* for the crontab code; zero at first, and kept when the job changes */
-    const struct job_copy *job;       /* NULL: DROPPED, or FAILED because its file is damaged. A new copy replaces it */
+    enum kept_order order;      /* an adopted copy with an order continues until copy_drop */
+    char text[LINK_TEXT_SIZE];  /* about the stage, for people */
+    const struct job_copy *job; /* NULL: DROPPED, or its file is damaged */
 };
 
 struct copies;
 
-/* Called before each attempt of a copy with cron_entry, also of a triggered run. It may change the assignment, whose
- * bytes may then point into `memory`, which the keeper wipes after the start. It may call copy_halt. CANCELLED: the due
- * time is skipped, because cron has the line. Any other error fails the attempt with that message. */
-typedef enum status copy_start_hook(void *arg, struct kept_copy *copy, struct run_assignment *assignment,
-                                    struct buffer *memory, struct error *err);
+/* Loads the copies, and starts nothing. Makes no file before the first copy arrives. The caller holds the agent's lock.
+ * CORRUPT: a newer version wrote the files. */
+must_use enum status copies_open(const struct copies_host *host, struct copies **ret, struct error *err);
+void copies_close(struct copies *copies); /* accepts NULL; writes nothing; supervisors continue */
+void copies_flush(struct copies *copies); /* before an orderly stop */
 
-/* Loads the copies in `data_dir`, and starts nothing. The caller holds the agent's lock, so a command may use this
- * while no keeper runs. Makes no file before the first copy arrives. CORRUPT: a newer version wrote the files. */
-must_use enum status copies_open(const char *data_dir, struct copies **ret, struct error *err);
-void copies_close(struct copies *copies); /* accepts NULL; does not sync; supervisors continue */
-void copies_set_start_hook(struct copies *copies, copy_start_hook *hook, void *arg);
+/* Decides, syncs, starts and reports. Returns when to call it again, by boot_ms. */
+int64_t copies_work(struct copies *copies);
+bool copies_are_settled(const struct copies *copies); /* the last copies_work has started all that it could */
+/* Fills one entry for each running attempt. Pass them to copies_handle before any other call. */
+uint32_t copies_pollfds(const struct copies *copies, struct pollfd fds[COPIES_RUNNING_MAX]);
+void copies_handle(struct copies *copies, const struct pollfd *fds, uint32_t count);
+uint32_t copies_running(const struct copies *copies);
 
-/* A pointer and an index are valid until the keeper's loop continues; the functions below move no copy. */
+/* The link. */
+void copies_relink(struct copies *copies); /* a new one: tell everything again */
+void copies_unlink(struct copies *copies); /* it has ended */
+/* Ignores a message that is not about a copy. JOB: returns the copy if it has changed; otherwise NULL. */
+struct kept_copy *copies_take(struct copies *copies, const struct link_message *message);
+
+/* Pointers and indexes are valid until the next copies_take or copy_forget. */
 uint32_t copies_count(const struct copies *copies);
 struct kept_copy *copies_at(const struct copies *copies, uint32_t index);
 struct kept_copy *copies_find(const struct copies *copies, const struct id *job); /* NULL: none */
-/* Grows whenever a copy arrives, gets an order, or changes its stage. */
-uint64_t copies_generation(const struct copies *copies);
+uint64_t copies_generation(const struct copies *copies); /* grows when a copy arrives or gets an order */
 
-/* Makes the copy ACTIVE without an end. Due times after `after_ms` are its own, also those that have passed, by the
- * missed-run policy. The mark never moves back over a due time that this copy has decided. */
-void copy_start_after(struct copies *copies, struct kept_copy *copy, int64_t after_ms);
-/* No due time after `at_ms` starts; INT64_MAX undoes that. */
-void copy_stop_at(struct copies *copies, struct kept_copy *copy, int64_t at_ms);
-/* `stage`: STOOD_DOWN or FAILED. Running commands continue; runs that wait are skipped. */
-void copy_halt(struct copies *copies, struct kept_copy *copy, enum kept_stage stage, const char *text);
-void copy_set_intent(struct copies *copies, struct kept_copy *copy, const uint8_t intent[KEPT_INTENT_SIZE]);
-/* As a node's order does; for `chronos agent release`, and for a removed host. */
-void copy_order(struct copies *copies, struct kept_copy *copy, enum kept_order order);
-/* Ends the copy, with or without an order. An ACTIVE copy first starts its due times up to `stop_ms`, or up to now if
- * it has no end; so it may become DROPPED only in a later turn of the keeper, or at the keeper's next start. From this
- * call on, the start hook still runs for those, and must not take the restored line for a conflict: see copy_is_ending.
- */
-void copy_drop(struct copies *copies, struct kept_copy *copy);
-bool copy_is_ending(const struct kept_copy *copy); /* copy_drop was called */
+/* Makes an adopted copy ACTIVE. The due times after `after_ms` that it has not decided are its own. */
+void copy_start_after(struct copies *copies, struct kept_copy *kept, int64_t after_ms);
+void copy_set_stage(struct copies *copies, struct kept_copy *kept, enum kept_stage stage, const char *text);
+void copy_order(struct copies *copies, struct kept_copy *kept, enum kept_order order); /* as DROP does */
+/* Running commands continue. The newest due times that have not started are left to the next decider. */
+void copy_drop(struct copies *copies, struct kept_copy *kept);
+/* Erases a DROPPED copy with its results. False: it has another stage, runs, or is not on disk yet. */
+bool copy_forget(struct copies *copies, struct kept_copy *kept);
 
-/* Works on a full disk. After an error the changes stay in memory, and the next call tries again. */
-must_use enum status copies_sync(struct copies *copies, struct error *err);
+/* The member "autonomous" of `status --json`; nothing without copies. */
+void copies_describe(const struct copies *copies, struct json_writer *w);
 
 #endif

@@ -1,0 +1,420 @@
+#include "agent/autonomous/copies.h"
+
+#include <stdlib.h>
+
+#include "agent/autonomous/copies_internal.h"
+#include "agent/sockets.h"
+#include "agent/text.h"
+#include "base/logging.h"
+
+/* No timer follows a step of the wall clock or a suspend, so the keeper looks at the clock this often. */
+enum { CLOCK_LOOK_MS = 1000 };
+
+/* --- the list --- */
+
+static uint32_t position_of(const struct copies *copies, const struct id *job)
+{
+    uint32_t low = 0, high = copies->count;
+    while (low < high) {
+        const uint32_t middle = (low + high) / 2;
+        if (id_compare(&copies->items[middle]->kept.id, job) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+struct kept_copy *copies_find(const struct copies *copies, const struct id *job)
+{
+    const uint32_t at = position_of(copies, job);
+    return at < copies->count && id_compare(&copies->items[at]->kept.id, job) == 0 ? &copies->items[at]->kept : NULL;
+}
+
+uint32_t copies_count(const struct copies *copies)
+{
+    return copies->count;
+}
+
+struct kept_copy *copies_at(const struct copies *copies, uint32_t index)
+{
+    return &copies->items[index]->kept;
+}
+
+uint64_t copies_generation(const struct copies *copies)
+{
+    return copies->generation;
+}
+
+bool copies_insert(struct copies *copies, struct copy *copy)
+{
+    struct copy **items = realloc(copies->items, (copies->count + 1) * sizeof(struct copy *));
+    if (items == NULL)
+        return false;
+    copies->items = items;
+    const uint32_t at = position_of(copies, &copy->kept.id);
+    memmove(items + at + 1, items + at, (copies->count++ - at) * sizeof(struct copy *));
+    items[at] = copy;
+    return true;
+}
+
+static void remove_copy(struct copies *copies, struct copy *copy)
+{
+    const uint32_t at = position_of(copies, &copy->kept.id);
+    memmove(copies->items + at, copies->items + at + 1, (--copies->count - at) * sizeof(struct copy *));
+    copy_free(copy);
+}
+
+struct copy *copy_new(const struct id *id)
+{
+    struct copy *copy = calloc(1, sizeof *copy);
+    if (copy != NULL) {
+        copy->kept.id = *id;
+        copy->next_ms = INT64_MAX;
+        copy->index = UINT32_MAX;
+    }
+    return copy;
+}
+
+static void erase_job(struct copy *copy)
+{
+    timetable_clear(&copy->timetable);
+    buffer_erase(&copy->encoded);
+    free(copy->job);
+    copy->encoded = (struct buffer){.data = NULL};
+    copy->kept.job = copy->job = NULL;
+    copy->next_ms = INT64_MAX;
+}
+
+void copy_free(struct copy *copy)
+{
+    erase_job(copy);
+    for (uint32_t i = 0; i < copy->run_count; i++)
+        fd_close(&copy->runs[i].watch);
+    for (uint32_t i = 0; i < copy->result_count; i++)
+        free((void *)(uintptr_t)copy->results[i].in_memory.data);
+    free(copy->runs);
+    free(copy->results);
+    free(copy);
+}
+
+void copy_changed(struct copies *copies, struct copy *copy)
+{
+    copy->is_dirty = copies->needs_sync = true;
+}
+
+void copies_read_clocks(struct copies *copies)
+{
+    copies->now_boot_ms = copies->host.boot_ms(copies->host.arg);
+    copies->now_ms = copies->host.wall_ms(copies->host.arg);
+}
+
+/* --- a job arrives --- */
+
+enum status copy_set_job(struct copy *copy, uint64_t stamp, struct bytes encoded, struct error *err)
+{
+    struct job_copy *job = malloc(sizeof *job);
+    struct buffer bytes;
+    buffer_init(&bytes, encoded.size + 1);
+    buffer_append(&bytes, encoded.data, encoded.size);
+    const enum status status = job == NULL || bytes.failed ? error_set(err, STATUS_NO_MEMORY, "out of memory")
+                                                           : job_copy_decode(buffer_bytes(&bytes), job, err);
+    if (status != STATUS_OK) {
+        buffer_erase(&bytes);
+        free(job);
+        return status;
+    }
+    erase_job(copy);
+    copy->encoded = bytes;
+    copy->kept.job = copy->job = job;
+    copy->stamp = stamp;
+    return STATUS_OK;
+}
+
+static void take_facts(struct copy *copy)
+{
+    TEXT_COPY(copy->name, copy->job->spec.name);
+    copy->version = copy->job->spec.version;
+    copy->updated_ms = copy->job->updated_ms;
+}
+
+static void move_mark_up(struct copy *copy, int64_t after_ms)
+{
+    copy->start_after_ms = after_ms;
+    copy->mark_ms = time_max(copy->mark_ms, after_ms);
+    copy->last_due_ms = time_max(copy->last_due_ms, after_ms);
+}
+
+void copy_begin(struct copies *copies, struct copy *copy, int64_t after_ms)
+{
+    copy->kept.is_adopted = copy->job->cron_entry.size > 0;
+    copy->kept.stage = copy->kept.is_adopted ? KEPT_TO_ADOPT : KEPT_ACTIVE;
+    copy->kept.text[0] = '\0';
+    copy->awaits_reboot_run = false;
+    memcpy(copy->boot_id, copies->host.boot_id, sizeof copy->boot_id);
+    take_facts(copy);
+    move_mark_up(copy, after_ms);
+    copy_changed(copies, copy);
+}
+
+/* An edit counts from its arrival, so a new schedule misses nothing. One that arrives in time counts from when it was
+ * made, as on the leader. */
+static void take_edit(struct copies *copies, struct copy *copy)
+{
+    const struct job_copy *job = copy->job;
+    const int64_t edited_ms = time_max(job->updated_ms, copies->now_ms - job->misfire_threshold_ms);
+    if (job->spec.version != copy->version || job->updated_ms != copy->updated_ms)
+        copy->mark_ms = time_max(copy->mark_ms, time_min(edited_ms, copies->now_ms));
+    if (!copy->kept.is_adopted && job->start_after_ms > copy->start_after_ms)
+        move_mark_up(copy, job->start_after_ms);
+    take_facts(copy);
+    copy_changed(copies, copy);
+}
+
+static enum status add_copy(struct copies *copies, const struct id *job, struct copy **ret, struct error *err)
+{
+    if (copies->count >= LINK_COPIES_MAX)
+        return error_set(err, STATUS_TOO_MANY, "the host has %d copies of jobs", LINK_COPIES_MAX);
+    struct copy *copy = copy_new(job);
+    if (copy == NULL || !copies_insert(copies, copy)) {
+        free(copy);
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    }
+    *ret = copy;
+    return STATUS_OK;
+}
+
+static enum status store_job(struct copies *copies, struct copy *copy, const struct link_order *order,
+                             struct error *err)
+{
+    struct job_copy job;
+    if (job_copy_decode(order->copy, &job, err) != STATUS_OK)
+        return err->code;
+    if (id_compare(&job.spec.id, &order->job) != 0)
+        return error_set(err, STATUS_INVALID, "the copy is of another job");
+    if (store_reserve(copies, copy, err) != STATUS_OK ||
+        store_put_job(copies, copy, order->stamp, order->copy, err) != STATUS_OK)
+        return error_wrap(err, "cannot store the job");
+    return copy_set_job(copy, order->stamp, order->copy, err);
+}
+
+/* What is due belongs to the job as it was. */
+static void catch_up(struct copies *copies, struct copy *copy)
+{
+    if (decide_follow_clock(copies) && decide_is_due(copies, copy))
+        decide_copy(copies, copy);
+}
+
+enum status copies_put(struct copies *copies, const struct link_order *order, struct copy **ret, struct error *err)
+{
+    struct copy *copy = *ret = (struct copy *)copies_find(copies, &order->job);
+    const bool is_new = copy == NULL;
+    if (is_new && add_copy(copies, &order->job, &copy, err) != STATUS_OK)
+        return err->code;
+    catch_up(copies, copy);
+    if (store_job(copies, copy, order, err) != STATUS_OK) {
+        if (is_new)
+            remove_copy(copies, copy);
+        return err->code;
+    }
+    const int64_t after_ms = copy->job->start_after_ms;
+    if (is_new || copy->kept.stage == KEPT_DROPPED)
+        copy_begin(copies, copy, copy->job->cron_entry.size > 0 ? 0 : after_ms > 0 ? after_ms : copies->now_ms);
+    else
+        take_edit(copies, copy);
+    copy->kept.order = KEPT_STAY;
+    copy->refused_stamp = 0;
+    copies->generation++;
+    timetable_compile(copies, copy);
+    runs_prepare_slots(copies);
+    *ret = copy;
+    return STATUS_OK;
+}
+
+/* --- stages --- */
+
+void copy_set_stage(struct copies *copies, struct kept_copy *kept, enum kept_stage stage, const char *text)
+{
+    struct copy *copy = (struct copy *)kept;
+    if (kept->stage == stage && strncmp(kept->text, text, sizeof kept->text - 1) == 0)
+        return;
+    kept->stage = stage;
+    TEXT_COPY(kept->text, text);
+    copy->is_told = false;
+    timetable_aim(copy);
+    copy_changed(copies, copy);
+}
+
+void copy_start_after(struct copies *copies, struct kept_copy *kept, int64_t after_ms)
+{
+    move_mark_up((struct copy *)kept, after_ms);
+    copy_set_stage(copies, kept, KEPT_ACTIVE, "");
+}
+
+void copy_order(struct copies *copies, struct kept_copy *kept, enum kept_order order)
+{
+    if (kept->stage == KEPT_DROPPED)
+        return;
+    kept->order = order;
+    copies->generation++;
+    copy_changed(copies, (struct copy *)kept);
+    if (!kept->is_adopted)
+        copy_drop(copies, kept);
+}
+
+/* False: there were none. */
+static bool leave_newest_runs(struct copy *copy)
+{
+    const uint32_t before = copy->run_count;
+    while (copy->run_count > 0 && !copy->kept.is_adopted) {
+        const struct due_run *run = &copy->runs[copy->run_count - 1];
+        if (run->attempt > 0 || run->due_ms != copy->last_due_ms)
+            break;
+        copy->mark_ms = run->due_ms - 1;
+        copy->last_due_ms = run->after_ms;
+        runs_remove(copy, copy->run_count - 1);
+    }
+    return copy->run_count < before;
+}
+
+void copy_drop(struct copies *copies, struct kept_copy *kept)
+{
+    struct copy *copy = (struct copy *)kept;
+    if (kept->stage == KEPT_DROPPED)
+        return;
+    copies_read_clocks(copies);
+    if (!leave_newest_runs(copy) && copy->timetable.schedule != NULL)
+        copy->mark_ms = time_max(copy->mark_ms, time_min(copies->now_ms, copy->next_ms - 1));
+    for (uint32_t i = copy->run_count; i-- > 0;)
+        if (copy->runs[i].phase != DUE_RUNNING)
+            runs_cancel(copies, copy, i, REASON_JOB_DELETED);
+    erase_job(copy);
+    copy->refused_stamp = 0;
+    copy_set_stage(copies, kept, KEPT_DROPPED, "");
+    LOG_INFO("autonomous job dropped", LOG_STRING("job", copy->name));
+}
+
+bool copy_forget(struct copies *copies, struct kept_copy *kept)
+{
+    struct copy *copy = (struct copy *)kept;
+    if (kept->stage != KEPT_DROPPED || copy->run_count > 0 || copy->has_file)
+        return false;
+    while (copy->result_count > 0)
+        backlog_remove(copies, copy, copy->result_count - 1);
+    store_erase(copies, copy);
+    remove_copy(copies, copy);
+    return true;
+}
+
+/* --- start and stop --- */
+
+/* True: the machine has restarted since the record was written. */
+static bool resume(struct copies *copies, struct copy *copy)
+{
+    const bool is_new_boot = memcmp(copy->boot_id, copies->host.boot_id, sizeof copy->boot_id) != 0;
+    copies->seen_ms = time_max(copies->seen_ms, copy->seen_ms);
+    if (is_new_boot) {
+        memcpy(copy->boot_id, copies->host.boot_id, sizeof copy->boot_id);
+        copy->awaits_reboot_run = true;
+        copy_changed(copies, copy);
+    }
+    if (copy->job != NULL && (copy->job->spec.version != copy->version || copy->job->updated_ms != copy->updated_ms))
+        take_edit(copies, copy); /* the keeper was stopped between the two files */
+    timetable_compile(copies, copy);
+    runs_resume(copies, copy, is_new_boot);
+    return is_new_boot;
+}
+
+enum status copies_open(const struct copies_host *host, struct copies **ret, struct error *err)
+{
+    struct copies *copies = calloc(1, sizeof *copies);
+    bool is_new_boot = false;
+    if (copies == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    copies->host = *host;
+    copies->records = copies->details = copies->slots = -1;
+    copies->generation = 1;
+    copies_read_clocks(copies);
+    if (store_load(copies, err) != STATUS_OK) {
+        copies_close(copies);
+        return err->code;
+    }
+    details_resume(copies);
+    for (uint32_t i = 0; i < copies->count; i++)
+        is_new_boot |= resume(copies, copies->items[i]);
+    runs_prepare_slots(copies);
+    copies->seen_boot_ms = copies->now_boot_ms;
+    if (copies->now_ms < copies->seen_ms - CLOCK_TOLERANCE_MS)
+        copies->wait_until_boot_ms = (is_new_boot ? copies->now_boot_ms : 0) + CLOCK_WAIT_MS;
+    if (copies->now_boot_ms < copies->wait_until_boot_ms)
+        LOG_WARN("the clock is earlier than before the restart; autonomous jobs wait up to 10 minutes for it",
+                 LOG_INT("behind_ms", copies->seen_ms - copies->now_ms));
+    *ret = copies;
+    return STATUS_OK;
+}
+
+void copies_flush(struct copies *copies)
+{
+    if (copies->needs_sync || copies->flush_boot_ms != 0)
+        copies->needs_sync = !store_sync(copies);
+}
+
+void copies_close(struct copies *copies)
+{
+    if (copies == NULL)
+        return;
+    for (uint32_t i = 0; i < copies->count; i++)
+        copy_free(copies->items[i]);
+    zone_table_free(copies->zones);
+    fd_close(&copies->records);
+    fd_close(&copies->details);
+    fd_close(&copies->slots);
+    free(copies->items);
+    free(copies);
+}
+
+/* --- a turn of the loop --- */
+
+/* Returns when more will be due, by the wall clock. */
+static int64_t decide_all(struct copies *copies)
+{
+    enum { TURN_MS = 200 };
+    int64_t next_ms = INT64_MAX;
+    timetables_refresh(copies);
+    for (uint32_t i = 0; i < copies->count; i++) {
+        struct copy *copy = copies->items[i];
+        if (decide_is_due(copies, copy) && copies->host.boot_ms(copies->host.arg) - copies->now_boot_ms < TURN_MS)
+            decide_copy(copies, copy);
+        next_ms = time_min(next_ms, runs_advance(copies, copy));
+        if (decide_is_due(copies, copy))
+            next_ms = copies->now_ms;
+        else if (copy->next_ms > copies->now_ms)
+            next_ms = time_min(next_ms, copy->next_ms);
+    }
+    return next_ms;
+}
+
+int64_t copies_work(struct copies *copies)
+{
+    copies_read_clocks(copies);
+    const bool has_clock = decide_follow_clock(copies);
+    const int64_t next_ms = has_clock ? decide_all(copies) : INT64_MAX;
+    const uint32_t chosen = has_clock ? runs_choose(copies) : 0;
+    const bool is_flush_due = copies->flush_boot_ms != 0 && copies->now_boot_ms >= copies->flush_boot_ms;
+    if (copies->needs_sync || is_flush_due)
+        copies->needs_sync = !store_sync(copies);
+    const bool is_synced = !copies->needs_sync;
+    if (chosen > 0)
+        runs_launch(copies, is_synced);
+    copies->is_settled = !is_synced || (chosen == 0 && next_ms > copies->now_ms);
+    if (!copies->is_settled)
+        return copies->needs_sync ? 0 : time_min(reports_work(copies), 0);
+    const int64_t wait_ms = is_synced ? time_min(next_ms - copies->now_ms, CLOCK_LOOK_MS) : CLOCK_LOOK_MS;
+    const int64_t wake_boot_ms = copies->count > 0 ? copies->now_boot_ms + wait_ms : INT64_MAX;
+    return is_synced ? time_min(reports_work(copies), wake_boot_ms) : wake_boot_ms;
+}
+
+bool copies_are_settled(const struct copies *copies)
+{
+    return copies->is_settled;
+}

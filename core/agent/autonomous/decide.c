@@ -1,0 +1,223 @@
+/* Turns the due times of a copy into runs and ranges, by the rules that the leader has, too (schedule/walk.h). */
+#include <stdlib.h>
+
+#include "agent/autonomous/copies_internal.h"
+#include "base/logging.h"
+#include "schedule/walk.h"
+#include "state/rows/missed.h"
+
+enum {
+    DECISION_RUNS_MAX = COPY_RUNS_MAX / 2,
+    DECISION_PARTS_MAX = DECISION_RUNS_MAX + 3 + 2 * REFUSED_RANGES_MAX,
+};
+
+/* --- the clock --- */
+
+static void step_back(struct copies *copies, struct copy *copy, int64_t back_ms)
+{
+    const int64_t now_ms = copies->now_ms;
+    int64_t mark_ms = slot_mark_after_step(copy->timetable.schedule, copy->mark_ms, copy->ran_ms, now_ms, back_ms);
+    if (!copy->kept.is_adopted) /* the cluster has decided those, by its own clock */
+        mark_ms = time_max(mark_ms, time_min(copy->start_after_ms, copy->mark_ms));
+    if (mark_ms < copy->mark_ms && copy->kept.stage != KEPT_DROPPED) {
+        copy->passed_ms = time_max(copy->passed_ms, copy->mark_ms);
+        copy->mark_ms = mark_ms;
+        copy->last_due_ms = time_min(copy->last_due_ms, mark_ms);
+        copy->ran_ms = time_min(copy->ran_ms, mark_ms);
+    }
+    for (uint32_t i = 0; i < copy->run_count; i++)
+        copy->runs[i].at_ms -= back_ms;
+    timetable_aim(copy);
+    copy_changed(copies, copy);
+}
+
+bool decide_follow_clock(struct copies *copies)
+{
+    const bool has_waited = copies->wait_until_boot_ms != 0;
+    const int64_t expected_ms = copies->seen_ms + (has_waited ? 0 : copies->now_boot_ms - copies->seen_boot_ms);
+    const int64_t back_ms = expected_ms - copies->now_ms;
+    if (back_ms > CLOCK_TOLERANCE_MS && copies->now_boot_ms < copies->wait_until_boot_ms)
+        return false;
+    copies->wait_until_boot_ms = 0;
+    copies->seen_ms = copies->now_ms;
+    copies->seen_boot_ms = copies->now_boot_ms;
+    if (back_ms <= CLOCK_TOLERANCE_MS || copies->count == 0)
+        return true;
+    LOG_WARN("the wall clock was set back; jobs that repeat within an hour continue at once",
+             LOG_INT("back_ms", back_ms));
+    for (uint32_t i = 0; i < copies->count; i++)
+        step_back(copies, copies->items[i], back_ms);
+    return true;
+}
+
+/* The clock was set back and forward again, past some due times: those were decided the first time. */
+static void skip_passed(const struct copies *copies, struct copy *copy)
+{
+    if (copies->now_ms < copy->passed_ms)
+        return;
+    if (copies->now_ms - copy->next_ms > CLOCK_TOLERANCE_MS) {
+        copy->mark_ms = time_max(copy->mark_ms, copy->passed_ms);
+        copy->last_due_ms = time_max(copy->last_due_ms, copy->passed_ms);
+    }
+    copy->passed_ms = 0;
+}
+
+/* --- a decision --- */
+
+struct part {
+    struct slot_range range; /* reason 0: one due time that runs */
+    bool is_missed;
+};
+
+struct deciding {
+    struct copies *copies;
+    struct copy *copy;
+    struct part parts[DECISION_PARTS_MAX];
+    uint32_t count;
+};
+
+static bool next_slot(void *arg, int64_t from_ms, int64_t *ret_ms)
+{
+    const struct deciding *deciding = arg;
+    return timetable_next(deciding->copy, from_ms, ret_ms);
+}
+
+static uint8_t refuse_slot(void *arg, int64_t slot_ms, int64_t *ret_until_ms)
+{
+    const struct deciding *deciding = arg;
+    const struct timetable_of_copy *timetable = &deciding->copy->timetable;
+    int64_t until_ms = INT64_MAX;
+    const enum reason held = timetable_holds(deciding->copies, deciding->copy, slot_ms, ret_until_ms);
+    if (held == REASON_PAUSED || timetable->rules.exclude_count + timetable->rules.only_count == 0)
+        return (uint8_t)held;
+    const int refusing =
+        calendar_rules_refuse(&timetable->rules, schedule_zone(timetable->schedule), slot_ms, &until_ms);
+    *ret_until_ms = time_min(*ret_until_ms, until_ms);
+    return (uint8_t)(refusing >= 0 ? REASON_CALENDAR : held);
+}
+
+static void note_run(void *arg, int64_t slot_ms, bool is_missed)
+{
+    struct deciding *deciding = arg;
+    deciding->parts[deciding->count++] = (struct part){{.first_ms = slot_ms, .last_ms = slot_ms}, is_missed};
+}
+
+static void note_range(void *arg, const struct slot_range *range)
+{
+    struct deciding *deciding = arg;
+    deciding->parts[deciding->count++] = (struct part){*range, false};
+}
+
+static int by_time(const void *a, const void *b)
+{
+    const int64_t x = ((const struct part *)a)->range.first_ms, y = ((const struct part *)b)->range.first_ms;
+    return (x > y) - (x < y);
+}
+
+static int64_t start_of(const struct copy *copy, int64_t due_ms, bool is_missed)
+{
+    const struct job_copy *job = copy->job;
+    int64_t next_ms;
+    if (is_missed || job->spec.rules.jitter_ms == 0)
+        return due_ms + job->spread_offset_ms;
+    if (!timetable_next(copy, due_ms, &next_ms))
+        next_ms = INT64_MAX;
+    return due_ms + job->spread_offset_ms + slot_jitter_ms(&job->spec.id, job->spec.rules.jitter_ms, due_ms, next_ms);
+}
+
+static void take_part(struct copies *copies, struct copy *copy, const struct part *part)
+{
+    const struct slot_range *range = &part->range;
+    const int64_t after_ms = time_min(copy->last_due_ms, range->first_ms - 1);
+    copy->last_due_ms = time_max(copy->last_due_ms, range->last_ms);
+    if (range->reason != REASON_NONE) {
+        backlog_add(copies, copy,
+                    (struct due_result){.first_ms = range->first_ms,
+                                        .last_ms = range->last_ms,
+                                        .after_ms = after_ms,
+                                        .count = (uint32_t)range->count,
+                                        .version = copy->version,
+                                        .outcome = RUN_SKIPPED,
+                                        .reason = range->reason});
+        return;
+    }
+    const int64_t at_ms = start_of(copy, range->first_ms, part->is_missed);
+    copy->ran_ms = range->first_ms;
+    runs_add(copies, copy,
+             &(struct due_run){.due_ms = range->first_ms,
+                               .after_ms = after_ms,
+                               .at_ms = part->is_missed ? time_max(at_ms, copies->now_ms) : at_ms,
+                               .version = copy->version,
+                               .is_catchup = part->is_missed,
+                               .watch = -1});
+}
+
+/* How many runs a decision may add. While many missed due times wait for their turn, the later ones stay undecided. */
+static uint32_t room_of(const struct copy *copy)
+{
+    if (copy->run_count < DECISION_RUNS_MAX)
+        return DECISION_RUNS_MAX - copy->run_count;
+    const struct due_run *newest = &copy->runs[copy->run_count - 1];
+    const bool is_catching_up = newest->is_catchup || copy->runs[DECISION_RUNS_MAX / 2].is_catchup;
+    return is_catching_up && copy->job->spec.missed_policy == MISSED_POLICY_EXECUTE_ALL ? 0 : DECISION_RUNS_MAX;
+}
+
+static void walk(struct deciding *deciding)
+{
+    struct copy *copy = deciding->copy;
+    const struct job_spec *spec = &copy->job->spec;
+    const struct slot_rules rules = {
+        .next = next_slot,
+        .refuse = refuse_slot,
+        .arg = deciding,
+        .keep = missed_policy_keeps(spec->missed_policy, spec->catchup_limit),
+        .misfire_threshold_ms = copy->job->misfire_threshold_ms,
+        .window_ms = spec->catchup_window_ms,
+        .dropped_reason = (uint8_t)missed_policy_reason(spec->missed_policy),
+        .expired_reason = REASON_CATCHUP_WINDOW,
+    };
+    struct slot_walk slots = {.kept = NULL};
+    uint32_t budget = UINT32_MAX; /* the walk limits itself: GAP_COUNT_MAX */
+    if (slot_walk_begin(&slots, &rules, copy->mark_ms, deciding->copies->now_ms) && slot_walk_on(&slots, &budget))
+        copy->mark_ms = slot_walk_end(&slots, room_of(copy), true, &(struct slot_sink){note_run, note_range, deciding});
+    slot_walk_deinit(&slots);
+}
+
+static void decide_reboot(struct deciding *deciding)
+{
+    struct copy *copy = deciding->copy;
+    const struct job_spec *spec = &copy->job->spec;
+    const int64_t now_ms = deciding->copies->now_ms, due_ms = now_ms + (now_ms == copy->last_due_ms);
+    int64_t ignored;
+    if (!schedule_has_reboot(copy->timetable.schedule) || !spec->enabled || due_ms < spec->rules.start_ms ||
+        (spec->rules.end_ms > 0 && due_ms >= spec->rules.end_ms) || copy->kept.stage == KEPT_TO_ADOPT ||
+        copy->kept.stage == KEPT_FAILED)
+        return;
+    const struct part part = {{due_ms, due_ms, 1, false, refuse_slot(deciding, due_ms, &ignored)}, false};
+    take_part(deciding->copies, copy, &part);
+    copy->mark_ms = time_max(copy->mark_ms, due_ms);
+}
+
+bool decide_is_due(const struct copies *copies, const struct copy *copy)
+{
+    if (copy->next_ms <= copies->now_ms)
+        return room_of(copy) > 0;
+    return copy->awaits_reboot_run && copy->timetable.schedule != NULL;
+}
+
+void decide_copy(struct copies *copies, struct copy *copy)
+{
+    struct deciding deciding = {.copies = copies, .copy = copy};
+    if (copy->next_ms <= copies->now_ms) {
+        skip_passed(copies, copy);
+        walk(&deciding);
+        qsort(deciding.parts, deciding.count, sizeof deciding.parts[0], by_time);
+        for (uint32_t i = 0; i < deciding.count; i++)
+            take_part(copies, copy, &deciding.parts[i]);
+    } else {
+        copy->awaits_reboot_run = false;
+        decide_reboot(&deciding);
+    }
+    timetable_aim(copy);
+    copy_changed(copies, copy);
+}

@@ -1,0 +1,458 @@
+/* What the copies tell a node, and what it tells them (docs/internals/agents.md, "Autonomous jobs"). */
+#include "agent/autonomous/copies_internal.h"
+#include "agent/sockets.h"
+#include "agent/text.h"
+#include "base/codec.h"
+#include "base/logging.h"
+#include "link/keys.h"
+#include "state/results/report.h"
+
+enum {
+    LIVE_WINDOW = 256,                        /* live results without an ACK */
+    OLD_WINDOW = LINK_BACKLOG_WINDOW * 3 / 4, /* the rest is for live ranges */
+    LOOK_MAX_MS = 1000,
+    FLUSH_MS = 5000, /* without the sync, a restart only repeats some reports */
+};
+
+static bool can_send(const struct copies *copies)
+{
+    return copies->is_linked && copies->host.can_send(copies->host.arg);
+}
+
+static void tell(const struct copies *copies, enum link_type type, const void *body)
+{
+    copies->host.send(copies->host.arg, type, body);
+}
+
+static struct supervisor_slot slot_of(const struct copies *copies, const struct due_run *run)
+{
+    return (struct supervisor_slot){copies->slots, FIRST_SLOT + run->slot};
+}
+
+static uint32_t *window_of(struct copies *copies, const struct due_result *result)
+{
+    return result->is_live && result->attempt > 0 ? &copies->sent_live : &copies->sent_backlog;
+}
+
+void reports_settle(struct copies *copies, struct copy *copy, struct due_result *result)
+{
+    if (!result->is_sent)
+        return;
+    --*window_of(copies, result);
+    copy->unacknowledged--;
+    result->is_sent = false;
+    result->flow = (struct output_flow){0, 0};
+}
+
+void copies_unlink(struct copies *copies)
+{
+    copies->is_linked = copies->is_listed = false;
+    for (uint32_t i = 0; i < copies->count; i++) {
+        struct copy *copy = copies->items[i];
+        copy->is_told = copy->has_flow = false;
+        copy->has_unsent = copy->result_count > 0;
+        for (uint32_t k = 0; k < copy->result_count; k++) {
+            reports_settle(copies, copy, &copy->results[k]);
+            copy->results[k].is_live = false;
+        }
+        for (uint32_t k = 0; k < copy->run_count; k++) {
+            copy->runs[k].is_start_sent = false;
+            copy->runs[k].flow = (struct output_flow){0, 0};
+        }
+    }
+}
+
+void copies_relink(struct copies *copies)
+{
+    copies_unlink(copies);
+    copies->is_linked = true;
+}
+
+/* --- copies --- */
+
+enum link_copy_stage reports_stage(const struct copy *copy, const char **ret_text)
+{
+    static const enum link_copy_stage stages[] = {[KEPT_TO_ADOPT] = LINK_COPY_ADOPTING,
+                                                  [KEPT_ACTIVE] = LINK_COPY_ACTIVE,
+                                                  [KEPT_STOOD_DOWN] = LINK_COPY_STOOD_DOWN,
+                                                  [KEPT_FAILED] = LINK_COPY_FAILED,
+                                                  [KEPT_DROPPED] = LINK_COPY_DROPPED};
+    const bool is_dropped = copy->kept.stage == KEPT_DROPPED;
+    *ret_text = copy->kept.text;
+    if (copy->kept.order != KEPT_STAY && !is_dropped)
+        return LINK_COPY_DROPPING;
+    if (copy->refused_stamp == 0 && (is_dropped || copy->timetable.schedule != NULL))
+        return stages[copy->kept.stage];
+    *ret_text = copy->problem;
+    return LINK_COPY_FAILED;
+}
+
+static bool has_results(const struct copy *copy)
+{
+    return copy->run_count + copy->result_count > 0;
+}
+
+static void tell_copy(const struct copies *copies, struct copy *copy)
+{
+    const char *text;
+    struct link_copy message = {.job = copy->kept.id,
+                                .stamp = copy->refused_stamp != 0 ? copy->refused_stamp : copy->stamp,
+                                .version = copy->version,
+                                .changed_ms = copy->updated_ms,
+                                .stage = reports_stage(copy, &text),
+                                .last_due_ms = copy->mark_ms,
+                                .has_results = copy->kept.stage == KEPT_DROPPED && has_results(copy),
+                                .is_adopted = copy->kept.is_adopted,
+                                .start_after_ms = copy->start_after_ms};
+    TEXT_COPY(message.name, copy->name);
+    TEXT_COPY(message.text, utf8_valid(text, strlen(text), NULL) ? text : "see `chronos agent status`");
+    text_make_printable(message.text);
+    tell(copies, LINK_COPY, &message);
+    copy->is_told = true;
+}
+
+/* False: some wait for room. */
+static bool tell_copies(struct copies *copies)
+{
+    for (uint32_t i = 0; i < copies->count; i++) {
+        if (copies->items[i]->is_told)
+            continue;
+        if (!can_send(copies))
+            return false;
+        tell_copy(copies, copies->items[i]);
+    }
+    if (!copies->is_listed)
+        tell(copies, LINK_LISTED, NULL);
+    return copies->is_listed = true;
+}
+
+/* --- results --- */
+
+static void tell_range(struct copies *copies, const struct copy *copy, struct due_result *result, bool has_more)
+{
+    const bool is_mixed = result->outcome == RUN_PENDING;
+    result->number = copies->last_number = copies->last_number % UINT32_MAX + 1;
+    tell(copies, LINK_RANGE,
+         &(struct link_range){.job = copy->kept.id,
+                              .number = result->number,
+                              .first_ms = result->first_ms,
+                              .last_ms = result->last_ms,
+                              .count = result->count,
+                              .outcome = result->outcome,
+                              .reason = result->reason,
+                              .has_more = has_more,
+                              .after_ms = result->after_ms,
+                              .job_version = result->version,
+                              .failed = is_mixed ? result->failed : 0,
+                              .skipped = is_mixed ? result->skipped : 0});
+}
+
+static void tell_attempt(const struct copies *copies, const struct copy *copy, struct due_result *result, bool has_more)
+{
+    static const char dropped[] = "the host has dropped the message and output of this run, for lack of space";
+    struct buffer memory;
+    if (result->told_boot_ms == 0)
+        result->told_boot_ms = copies->now_boot_ms;
+    struct link_report message = {
+        .report = {.execution = due_run_id(&copy->kept.id, result->first_ms),
+                   .attempt = result->attempt,
+                   .kind = REPORT_FINISHED,
+                   .started_ms = result->started_ms,
+                   .duration_ms = result->duration_ms,
+                   .outcome = result->outcome,
+                   .reason = result->reason,
+                   .exit_code = result->exit_code,
+                   .error = {dropped, result->outcome != RUN_SUCCESS ? sizeof dropped - 1 : 0}},
+        .waited_ms = copies->now_boot_ms - result->told_boot_ms,
+        .job = copy->kept.id,
+        .due_ms = result->first_ms,
+        .after_ms = result->after_ms,
+        .job_version = result->version,
+        .retry_at_ms = result->retry_at_ms,
+        .is_catchup = result->is_catchup,
+        .is_backlog = !result->is_live,
+        .has_more = has_more};
+    (void)details_read(copies, result, &memory, &message);
+    tell(copies, LINK_REPORT, &message);
+    buffer_deinit(&memory);
+}
+
+static bool has_window(const struct copies *copies, const struct due_result *result)
+{
+    if (!result->is_live)
+        return copies->sent_backlog < OLD_WINDOW;
+    return result->attempt > 0 ? copies->sent_live < LIVE_WINDOW : copies->sent_backlog < LINK_BACKLOG_WINDOW;
+}
+
+/* An attempt that a retry follows ends no due time, so it is nothing that a node should wait for. */
+static bool has_more_after(const struct copy *copy, uint32_t index)
+{
+    while (++index < copy->result_count)
+        if (!copy->results[index].is_sent && copy->results[index].count > 0)
+            return true;
+    return false;
+}
+
+static void tell_results(struct copies *copies, struct copy *copy, bool is_live)
+{
+    for (uint32_t i = 0; i < copy->result_count; i++) {
+        struct due_result *result = &copy->results[i];
+        if (result->is_sent)
+            continue;
+        if ((is_live && !result->is_live) || !has_window(copies, result) || !can_send(copies))
+            return;
+        if (result->attempt > 0)
+            tell_attempt(copies, copy, result, has_more_after(copy, i));
+        else
+            tell_range(copies, copy, result, has_more_after(copy, i));
+        result->is_sent = true;
+        ++*window_of(copies, result);
+        copy->unacknowledged++;
+    }
+    copy->has_unsent = false;
+}
+
+/* --- attempts that run, and output --- */
+
+/* An empty piece ends the flow: the node stops waiting, and stores what it has. */
+static void send_piece(const struct copies *copies, struct link_attempt attempt, struct output_flow *flow,
+                       struct buffer *piece)
+{
+    if (piece->size > 0)
+        tell(copies, LINK_OUTPUT, &(struct link_output){attempt, flow->sent_bytes, buffer_bytes(piece)});
+    else
+        flow->wanted_bytes = flow->sent_bytes;
+    flow->sent_bytes += piece->size;
+    buffer_deinit(piece);
+}
+
+static void look_at(const struct copies *copies, const struct copy *copy, struct due_run *run)
+{
+    const struct id execution = due_run_id(&copy->kept.id, run->due_ms);
+    struct supervisor_state state;
+    supervisor_look(slot_of(copies, run), &execution, run->attempt, &state);
+    run->look_every_ms = time_min(run->look_every_ms * 2, LOOK_MAX_MS);
+    if (state.stage == SUPERVISOR_RUNNING && !run->is_start_sent) {
+        tell(copies, LINK_REPORT,
+             &(struct link_report){.report = state.report,
+                                   .job = copy->kept.id,
+                                   .due_ms = run->due_ms,
+                                   .job_version = run->version,
+                                   .is_catchup = run->is_catchup});
+        run->is_start_sent = true;
+    }
+    if (state.stage == SUPERVISOR_RUNNING && state.output_size > run->flow.wanted_bytes) {
+        run->flow.wanted_bytes = state.output_size;
+        run->look_every_ms = SUPERVISOR_OUTPUT_EVERY_MS;
+    }
+    run->look_boot_ms = copies->now_boot_ms + run->look_every_ms;
+}
+
+/* Returns when the attempt needs another look. */
+static int64_t follow(const struct copies *copies, const struct copy *copy, struct due_run *run)
+{
+    struct buffer piece;
+    struct error ignored; /* the piece is empty */
+    if (copies->now_boot_ms >= run->look_boot_ms)
+        look_at(copies, copy, run);
+    if (run->flow.sent_bytes >= run->flow.wanted_bytes)
+        return run->look_boot_ms;
+    const int64_t size = time_min((int64_t)(run->flow.wanted_bytes - run->flow.sent_bytes), LINK_OUTPUT_PIECE_MAX);
+    buffer_init(&piece, LINK_OUTPUT_PIECE_MAX);
+    if (supervisor_read_output(slot_of(copies, run), run->flow.sent_bytes, (size_t)size, &piece, &ignored) != STATUS_OK)
+        buffer_clear(&piece);
+    send_piece(copies, (struct link_attempt){due_run_id(&copy->kept.id, run->due_ms), run->attempt}, &run->flow,
+               &piece);
+    return 0;
+}
+
+static void resend_output(const struct copies *copies, struct copy *copy)
+{
+    copy->has_flow = false;
+    for (uint32_t i = 0; i < copy->result_count; i++) {
+        struct due_result *result = &copy->results[i];
+        struct buffer piece;
+        if (result->flow.sent_bytes >= result->flow.wanted_bytes)
+            continue;
+        copy->has_flow = true;
+        if (!can_send(copies))
+            return;
+        buffer_init(&piece, LINK_OUTPUT_PIECE_MAX);
+        details_read_output(copies, result, result->flow.sent_bytes, &piece);
+        send_piece(copies, (struct link_attempt){due_run_id(&copy->kept.id, result->first_ms), result->attempt},
+                   &result->flow, &piece);
+    }
+}
+
+/* Live results go first, then output, then the backlog. Without room, the uplink wakes the loop when it can write. */
+int64_t reports_work(struct copies *copies)
+{
+    int64_t next_ms = INT64_MAX;
+    if (!can_send(copies) || !tell_copies(copies))
+        return next_ms;
+    for (uint32_t i = 0; i < copies->count; i++)
+        if (copies->items[i]->has_unsent)
+            tell_results(copies, copies->items[i], true);
+    for (uint32_t i = 0; i < copies->count && can_send(copies); i++) {
+        struct copy *copy = copies->items[i];
+        for (uint32_t k = 0; k < copy->run_count && can_send(copies); k++)
+            if (copy->runs[k].phase == DUE_RUNNING)
+                next_ms = time_min(next_ms, follow(copies, copy, &copy->runs[k]));
+        if (copy->has_flow)
+            resend_output(copies, copy);
+        next_ms = copy->has_flow ? 0 : next_ms;
+    }
+    for (uint32_t i = 0; i < copies->count && copies->sent_backlog < OLD_WINDOW; i++)
+        if (copies->items[i]->has_unsent)
+            tell_results(copies, copies->items[i], false);
+    return can_send(copies) ? next_ms : INT64_MAX;
+}
+
+/* --- the messages of a node --- */
+
+static bool is_run_of(const struct copy *copy, int64_t due_ms, const struct id *run)
+{
+    if (due_ms != id_time_ms(run))
+        return false;
+    const struct id execution = due_run_id(&copy->kept.id, due_ms);
+    return id_compare(&execution, run) == 0;
+}
+
+static bool is_named_by(const struct copy *copy, const struct due_result *result, const struct link_attempt *attempt)
+{
+    if (result->attempt == 0)
+        return result->number == attempt->number && id_compare(&copy->kept.id, &attempt->run) == 0;
+    return result->attempt == attempt->number && is_run_of(copy, result->first_ms, &attempt->run);
+}
+
+/* NULL: no result that was sent has this name. */
+static struct copy *find_sent(const struct copies *copies, const struct link_attempt *attempt, uint32_t *ret_index)
+{
+    for (uint32_t i = 0; i < copies->count; i++) {
+        struct copy *copy = copies->items[i];
+        for (uint32_t k = 0; copy->unacknowledged > 0 && k < copy->result_count; k++) {
+            if (copy->results[k].is_sent && is_named_by(copy, &copy->results[k], attempt)) {
+                *ret_index = k;
+                return copy;
+            }
+        }
+    }
+    return NULL;
+}
+
+static void take_ack(struct copies *copies, const struct link_attempt *attempt)
+{
+    uint32_t index;
+    struct copy *copy = find_sent(copies, attempt, &index);
+    if (copy == NULL)
+        return;
+    backlog_remove(copies, copy, index);
+    copy->is_dirty = true;
+    if (copies->flush_boot_ms == 0)
+        copies->flush_boot_ms = copies->now_boot_ms + FLUSH_MS;
+    if (copy->kept.stage == KEPT_DROPPED && !has_results(copy))
+        copy->is_told = false;
+}
+
+static void take_resend(const struct copies *copies, const struct link_output *from)
+{
+    uint32_t index;
+    struct copy *copy = find_sent(copies, &from->attempt, &index);
+    if (copy == NULL)
+        return;
+    copy->results[index].flow = (struct output_flow){from->offset, UINT64_MAX};
+    copy->has_flow = true;
+}
+
+static void take_cancel(struct copies *copies, const struct link_cancel *cancel)
+{
+    const enum reason reason = cancel->reason != 0 && cancel->reason < REASON_COUNT ? cancel->reason : REASON_USER;
+    for (uint32_t i = 0; i < copies->count && reason != REASON_NODE_LOSS; i++)
+        for (uint32_t k = copies->items[i]->run_count; k-- > 0;)
+            if (is_run_of(copies->items[i], copies->items[i]->runs[k].due_ms, &cancel->attempt.run))
+                runs_cancel(copies, copies->items[i], k, reason);
+}
+
+static struct kept_copy *take_job(struct copies *copies, const struct link_order *order)
+{
+    struct copy *copy;
+    struct error err;
+    if (copies_put(copies, order, &copy, &err) == STATUS_OK) {
+        LOG_INFO("autonomous job stored", LOG_STRING("job", copy->name), LOG_U64("version", copy->version));
+        copy->is_told = false;
+        return &copy->kept;
+    }
+    LOG_ERROR("cannot take an autonomous job; the next link tries again", LOG_ERROR_FIELD(&err));
+    if (copy != NULL) {
+        copy->refused_stamp = order->stamp;
+        copy->is_told = false;
+        TEXT_COPY(copy->problem, err.message);
+        return NULL;
+    }
+    struct link_copy message = {.job = order->job, .stamp = order->stamp, .stage = LINK_COPY_FAILED};
+    TEXT_COPY(message.text, err.message);
+    text_make_printable(message.text);
+    tell(copies, LINK_COPY, &message);
+    return NULL;
+}
+
+static void take_drop(struct copies *copies, const struct link_order *order)
+{
+    struct copy *copy = (struct copy *)copies_find(copies, &order->job);
+    if (copy == NULL) {
+        tell(copies, LINK_COPY, &(struct link_copy){.job = order->job, .stage = LINK_COPY_DROPPED});
+        return;
+    }
+    copy->is_told = false;
+    copy->refused_stamp = 0;
+    copy_order(copies, &copy->kept, order->keeps_line ? KEPT_DROP_KEEP_COMMENT : KEPT_DROP_RESTORE_LINE);
+}
+
+static void take_forget(struct copies *copies, const struct id *job)
+{
+    struct copy *copy = (struct copy *)copies_find(copies, job);
+    if (copy != NULL && !has_results(copy))
+        (void)copy_forget(copies, &copy->kept);
+}
+
+static void take_ask(const struct copies *copies, const struct link_piece *asked)
+{
+    const struct kept_copy *kept = copies_find(copies, &asked->job);
+    struct link_piece piece = {.job = asked->job};
+    struct buffer whole;
+    buffer_init(&whole, JOB_COPY_MAX);
+    if (kept != NULL && kept->job != NULL) {
+        put_i64(&whole, kept->job->spec.anchor_ms);
+        put_u8(&whole, kept->job->spec.enabled);
+        buffer_append(&whole, kept->job->document.data, kept->job->document.size);
+    }
+    if (whole.size > 0 && !whole.failed) {
+        piece.size = (uint32_t)whole.size;
+        piece.offset = asked->offset < piece.size ? asked->offset : piece.size;
+        piece.data =
+            (struct bytes){whole.data + piece.offset, (size_t)time_min(piece.size - piece.offset, LINK_PIECE_MAX)};
+        link_digest(whole.data, whole.size, piece.digest);
+    }
+    tell(copies, LINK_PIECE, &piece);
+    buffer_erase(&whole);
+}
+
+struct kept_copy *copies_take(struct copies *copies, const struct link_message *message)
+{
+    copies_read_clocks(copies);
+    if (message->type == LINK_JOB)
+        return take_job(copies, &message->order);
+    if (message->type == LINK_DROP)
+        take_drop(copies, &message->order);
+    else if (message->type == LINK_FORGET)
+        take_forget(copies, &message->order.job);
+    else if (message->type == LINK_ACK)
+        take_ack(copies, &message->ack);
+    else if (message->type == LINK_RESEND)
+        take_resend(copies, &message->output);
+    else if (message->type == LINK_CANCEL)
+        take_cancel(copies, &message->cancel);
+    else if (message->type == LINK_ASK && !id_is_zero(&message->piece.job))
+        take_ask(copies, &message->piece);
+    return NULL;
+}

@@ -1,0 +1,456 @@
+/* The due times of a copy that run or wait: `concurrency`, starts, ends and retries. The order is what makes an attempt
+ * start at most once: runs_choose, the sync of the records, runs_launch. */
+#include <chronos/executor.h>
+#include <stdlib.h>
+
+#include "agent/autonomous/copies_internal.h"
+#include "agent/sockets.h"
+#include "base/logging.h"
+#include "state/results/report.h"
+
+enum {
+    STARTS_PER_TURN = 64, /* the link gets its turn between them */
+    SPARE_SLOTS = 8,      /* so many runs start on a full disk */
+    RETRY_AFTER_MAX_MS = 24 * 3600 * 1000,
+    LOOK_FIRST_MS = 50,
+};
+
+static struct supervisor_slot slot_of(const struct copies *copies, uint32_t number)
+{
+    return (struct supervisor_slot){copies->slots, FIRST_SLOT + number};
+}
+
+/* --- the list --- */
+
+void runs_remove(struct copy *copy, uint32_t index)
+{
+    memmove(copy->runs + index, copy->runs + index + 1, (--copy->run_count - index) * sizeof *copy->runs);
+}
+
+static struct due_result result_of(const struct due_run *run, enum run_status outcome, enum reason reason)
+{
+    return (struct due_result){.first_ms = run->due_ms,
+                               .last_ms = run->due_ms,
+                               .after_ms = run->after_ms,
+                               .count = 1,
+                               .version = run->version,
+                               .outcome = (uint8_t)outcome,
+                               .reason = (uint8_t)reason};
+}
+
+/* Ends a run that has no supervisor. */
+static void give_up(struct copies *copies, struct copy *copy, uint32_t index, enum reason reason)
+{
+    const struct due_run *run = &copy->runs[index];
+    const bool is_cancelled = reason == REASON_USER || (run->attempt > 0 && reason == REASON_REPLACED);
+    const enum run_status outcome = is_cancelled ? RUN_CANCELLED : run->attempt > 0 ? run->failure : RUN_SKIPPED;
+    backlog_add(copies, copy, result_of(run, outcome, reason));
+    runs_remove(copy, index);
+}
+
+void runs_add(struct copies *copies, struct copy *copy, const struct due_run *run)
+{
+    bool is_open = false; /* after a step of the clock */
+    for (uint32_t i = 0; i < copy->run_count; i++)
+        is_open |= copy->runs[i].due_ms == run->due_ms;
+    if (is_open)
+        return;
+    struct due_run *runs =
+        copy->run_count < COPY_RUNS_MAX ? realloc(copy->runs, (copy->run_count + 1) * sizeof *runs) : NULL;
+    if (runs == NULL) {
+        const bool is_parallel = copy->job->spec.concurrency == CONCURRENCY_ALLOW;
+        backlog_add(copies, copy, result_of(run, RUN_SKIPPED, is_parallel ? REASON_MAX_CONCURRENT : REASON_QUEUE_FULL));
+        return;
+    }
+    copy->runs = runs;
+    runs[copy->run_count++] = *run;
+}
+
+void runs_cancel(struct copies *copies, struct copy *copy, uint32_t index, enum reason reason)
+{
+    struct due_run *run = &copy->runs[index];
+    if (run->phase != DUE_RUNNING) {
+        give_up(copies, copy, index, reason);
+    } else if (run->cancel == REASON_NONE) {
+        run->cancel = (uint8_t)reason;
+        supervisor_cancel(run->watch, reason);
+        copy_changed(copies, copy);
+    }
+}
+
+/* --- the end of an attempt --- */
+
+/* 0: it was the last one. */
+static int64_t retry_at(const struct copies *copies, const struct copy *copy, const struct due_run *run,
+                        const struct run_report *report)
+{
+    const struct job_retry *retry = copy->job != NULL ? &copy->job->spec.retry : NULL;
+    if (retry == NULL || (report->outcome != RUN_FAILED && report->outcome != RUN_TIMEOUT) ||
+        report->retry == CHRONOS_RETRY_NO || run->cancel != REASON_NONE || run->attempt >= retry->max_attempts ||
+        run->attempt >= ATTEMPTS_MAX)
+        return 0;
+    return copies->now_ms + time_max(job_retry_delay_ms(retry, run->attempt, &report->execution),
+                                     time_min(report->retry_after_ms, RETRY_AFTER_MAX_MS));
+}
+
+static void end_attempt(struct copies *copies, struct copy *copy, uint32_t index, const struct run_report *report,
+                        uint64_t stream_bytes)
+{
+    char id[ID_TEXT_SIZE];
+    struct due_run *run = &copy->runs[index];
+    const struct supervisor_slot slot = slot_of(copies, run->slot);
+    struct due_result result = result_of(run, report->outcome, report->reason);
+    result.attempt = run->attempt;
+    result.is_catchup = run->is_catchup;
+    result.exit_code = report->exit_code;
+    result.started_ms = report->started_ms;
+    result.duration_ms = report->duration_ms;
+    result.retry_at_ms = retry_at(copies, copy, run, report);
+    result.count = result.retry_at_ms == 0;
+    details_keep(copies, copy, &result, report, &slot, stream_bytes);
+    backlog_add(copies, copy, result);
+    id_format(EXECUTION_ID_PREFIX, &report->execution, id);
+    LOG_INFO("run ended", LOG_STRING("job", copy->name), LOG_STRING("run", id), LOG_U64("attempt", run->attempt),
+             LOG_STRING("status", run_status_name(report->outcome)), LOG_INT("exit_code", report->exit_code));
+    run->phase = DUE_BACKOFF;
+    run->failure = (uint8_t)report->outcome;
+    run->at_ms = result.retry_at_ms;
+    if (result.retry_at_ms == 0)
+        runs_remove(copy, index);
+}
+
+static void free_slot(struct copies *copies, struct due_run *run)
+{
+    fd_close(&run->watch);
+    copies->used_slots[run->slot] = false;
+    copies->running--;
+}
+
+static void look(const struct copies *copies, const struct copy *copy, const struct due_run *run,
+                 struct supervisor_state *ret)
+{
+    const struct id execution = due_run_id(&copy->kept.id, run->due_ms);
+    supervisor_look(slot_of(copies, run->slot), &execution, run->attempt, ret);
+}
+
+static void take_end(struct copies *copies, struct copy *copy, uint32_t index, bool is_new_boot)
+{
+    struct due_run *run = &copy->runs[index];
+    const struct supervisor_slot slot = slot_of(copies, run->slot);
+    struct supervisor_state state;
+    look(copies, copy, run, &state);
+    if (state.stage == SUPERVISOR_STARTING || state.stage == SUPERVISOR_RUNNING) {
+        fd_close(&run->watch);
+        run->watch = supervisor_watch(slot);
+        return;
+    }
+    if ((state.stage == SUPERVISOR_VANISHED && is_new_boot) ||
+        (state.report.outcome == RUN_CANCELLED && state.report.reason == REASON_SHUTDOWN)) {
+        state.report.outcome = RUN_LOST;
+        state.report.reason = REASON_HOST_RESTART;
+    }
+    free_slot(copies, run);
+    end_attempt(copies, copy, index, &state.report, state.needs_store ? state.output_size : 0);
+    supervisor_slot_clear(slot);
+}
+
+static void take_back(struct copies *copies, struct due_run *run)
+{
+    free_slot(copies, run);
+    run->phase = --run->attempt > 0 ? DUE_BACKOFF : DUE_READY;
+}
+
+/* In the same boot, the record has each write of the keeper: it had not begun to launch an attempt that is STARTING. */
+void runs_resume(struct copies *copies, struct copy *copy, bool is_new_boot)
+{
+    for (uint32_t i = copy->run_count; i-- > 0;) {
+        struct due_run *run = &copy->runs[i];
+        struct supervisor_state state;
+        if (run->phase != DUE_STARTING && run->phase != DUE_RUNNING)
+            continue;
+        copies->used_slots[run->slot] = true;
+        copies->running++;
+        look(copies, copy, run, &state);
+        if (run->phase == DUE_STARTING && !is_new_boot && state.stage == SUPERVISOR_VANISHED &&
+            state.report.started_ms == 0) {
+            take_back(copies, run);
+            continue;
+        }
+        run->phase = DUE_RUNNING;
+        run->look_every_ms = LOOK_FIRST_MS;
+        take_end(copies, copy, i, is_new_boot);
+    }
+}
+
+uint32_t copies_running(const struct copies *copies)
+{
+    return copies->running;
+}
+
+uint32_t copies_pollfds(const struct copies *copies, struct pollfd fds[COPIES_RUNNING_MAX])
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < copies->count && count < copies->running; i++)
+        for (uint32_t k = copies->items[i]->run_count; k-- > 0 && count < COPIES_RUNNING_MAX;)
+            if (copies->items[i]->runs[k].watch >= 0)
+                fds[count++] = (struct pollfd){.fd = copies->items[i]->runs[k].watch};
+    return count;
+}
+
+void copies_handle(struct copies *copies, const struct pollfd *fds, uint32_t count)
+{
+    uint32_t at = 0;
+    copies_read_clocks(copies);
+    for (uint32_t i = 0; i < copies->count && at < count; i++)
+        for (uint32_t k = copies->items[i]->run_count; k-- > 0 && at < count;)
+            if (copies->items[i]->runs[k].watch >= 0 && fds[at++].revents != 0)
+                take_end(copies, copies->items[i], k, false);
+}
+
+/* --- concurrency --- */
+
+struct crowd {
+    uint32_t active, queued;
+    bool overlaps; /* one of the active runs had its turn before the new one was to start */
+};
+
+static struct crowd crowd_of(const struct copies *copies, const struct copy *copy, int64_t at_ms)
+{
+    struct crowd crowd = {.active = copies->host.assigned(copies->host.arg, copy->name)};
+    crowd.overlaps = crowd.active > 0;
+    for (uint32_t i = 0; i < copy->run_count; i++) {
+        const struct due_run *run = &copy->runs[i];
+        crowd.queued += run->phase == DUE_QUEUED;
+        crowd.active += run->phase > DUE_QUEUED;
+        crowd.overlaps |=
+            run->phase > DUE_QUEUED && (run->at_ms < at_ms || run->attempt > 1 || run->phase == DUE_BACKOFF);
+    }
+    return crowd;
+}
+
+/* Why the run is skipped; NONE: it starts, or waits for its turn. */
+static enum reason judge(const struct job_spec *spec, const struct due_run *run, const struct crowd *crowd)
+{
+    const bool overlaps = crowd->overlaps && !run->is_catchup;
+    if (spec->concurrency == CONCURRENCY_ALLOW)
+        return spec->max_concurrent > 0 && crowd->active >= spec->max_concurrent ? REASON_MAX_CONCURRENT : REASON_NONE;
+    if (spec->concurrency == CONCURRENCY_FORBID || (spec->concurrency == CONCURRENCY_QUEUE && crowd->queued > 0))
+        return overlaps ? REASON_OVERLAP : REASON_NONE;
+    return REASON_NONE;
+}
+
+static void replace_older(struct copies *copies, struct copy *copy, uint32_t index)
+{
+    copies->host.replace_assigned(copies->host.arg, copy->name);
+    while (index-- > 0)
+        runs_cancel(copies, copy, index, copy->runs[index].attempt > 0 ? REASON_REPLACED : REASON_SUPERSEDED);
+}
+
+static void make_ready(const struct copies *copies, struct due_run *run)
+{
+    run->phase = DUE_READY;
+    run->at_ms = copies->now_ms;
+}
+
+/* May remove this run and older ones. */
+static void admit(struct copies *copies, struct copy *copy, uint32_t index)
+{
+    struct due_run *run = &copy->runs[index];
+    const struct job_spec *spec = &copy->job->spec;
+    const struct crowd crowd = crowd_of(copies, copy, run->at_ms);
+    const enum reason reason = judge(spec, run, &crowd);
+    copy_changed(copies, copy);
+    if (reason != REASON_NONE) {
+        give_up(copies, copy, index, reason);
+    } else if (spec->concurrency == CONCURRENCY_ALLOW || crowd.active + crowd.queued == 0) {
+        make_ready(copies, run);
+    } else {
+        run->phase = DUE_QUEUED;
+        if (spec->concurrency == CONCURRENCY_REPLACE)
+            replace_older(copies, copy, index);
+    }
+}
+
+static void give_turn(struct copies *copies, struct copy *copy)
+{
+    uint32_t i = 0;
+    while (i < copy->run_count && copy->runs[i].phase != DUE_QUEUED)
+        i++;
+    if (i < copy->run_count && crowd_of(copies, copy, 0).active == 0)
+        make_ready(copies, &copy->runs[i]);
+}
+
+/* Why a run that has not started never will. */
+static enum reason lapse_of(const struct copies *copies, const struct copy *copy, const struct due_run *run)
+{
+    const struct job_spec *spec = &copy->job->spec;
+    int64_t ignored;
+    if (run->attempt > 0 || run->phase == DUE_QUEUED || run->at_ms > copies->now_ms)
+        return REASON_NONE;
+    if (!spec->enabled && spec->version != run->version)
+        return REASON_DISABLED;
+    if (spec->catchup_window_ms > 0 &&
+        copies->now_ms - run->at_ms > time_max(spec->catchup_window_ms, copy->job->misfire_threshold_ms))
+        return REASON_CATCHUP_WINDOW;
+    return timetable_holds(copies, copy, copies->now_ms, &ignored);
+}
+
+int64_t runs_advance(struct copies *copies, struct copy *copy)
+{
+    int64_t next_ms = INT64_MAX;
+    for (uint32_t i = copy->run_count; i-- > 0;)
+        if (copy->runs[i].phase == DUE_RUNNING && copy->runs[i].watch < 0)
+            take_end(copies, copy, i, false); /* no descriptor was left for its watch */
+    if (copy->job == NULL)
+        return next_ms;
+    give_turn(copies, copy);
+    for (uint32_t left = copy->run_count; left > 0; left--) { /* counted from the end, which stays */
+        const uint32_t index = copy->run_count - left;
+        const struct due_run *run = &copy->runs[index];
+        const enum reason lapse = lapse_of(copies, copy, run);
+        if (lapse != REASON_NONE) {
+            give_up(copies, copy, index, lapse);
+            next_ms = copies->now_ms; /* another one may have its turn */
+        } else if (run->at_ms > copies->now_ms && (run->phase == DUE_DELAYED || run->phase == DUE_BACKOFF)) {
+            next_ms = time_min(next_ms, run->at_ms);
+        } else if (run->phase == DUE_DELAYED) {
+            admit(copies, copy, index);
+        }
+    }
+    give_turn(copies, copy);
+    return next_ms;
+}
+
+/* --- the start of an attempt --- */
+
+void runs_prepare_slots(struct copies *copies)
+{
+    struct error err;
+    while (copies->slots >= 0 && copies->prepared_slots < copies->running + SPARE_SLOTS &&
+           supervisor_slot_prepare(slot_of(copies, copies->prepared_slots), &err) == STATUS_OK)
+        copies->prepared_slots++;
+}
+
+/* A slot that no record names may still have a supervisor: after the loss of a record. */
+static bool take_slot(struct copies *copies, uint32_t *ret)
+{
+    struct error err;
+    for (uint32_t number = 0; number < COPY_SLOTS; number++) {
+        int watch = copies->used_slots[number] ? -1 : supervisor_watch(slot_of(copies, number));
+        if (copies->used_slots[number] || watch >= 0) {
+            fd_close(&watch);
+            continue;
+        }
+        if (number >= copies->prepared_slots && supervisor_slot_prepare(slot_of(copies, number), &err) != STATUS_OK &&
+            copies->running > 0)
+            return false; /* the disk is full: wait for a slot that exists */
+        copies->used_slots[number] = true;
+        copies->running++;
+        *ret = number;
+        return true;
+    }
+    return false;
+}
+
+/* The one that has waited longest for a place; NULL: none. */
+static struct due_run *next_to_start(const struct copies *copies, struct copy **ret_copy)
+{
+    struct due_run *best = NULL;
+    for (uint32_t i = 0; i < copies->count; i++) {
+        struct copy *copy = copies->items[i];
+        for (uint32_t k = 0; k < copy->run_count && copy->job != NULL; k++) {
+            struct due_run *run = &copy->runs[k];
+            const bool is_ready =
+                run->phase == DUE_READY || (run->phase == DUE_BACKOFF && run->at_ms <= copies->now_ms);
+            if (is_ready && (best == NULL || run->at_ms < best->at_ms)) {
+                best = run;
+                *ret_copy = copy;
+            }
+        }
+    }
+    return best;
+}
+
+uint32_t runs_choose(struct copies *copies)
+{
+    const int64_t places = time_min(copies->host.places(copies->host.arg), COPIES_RUNNING_MAX);
+    uint32_t count = 0;
+    struct copy *copy = NULL;
+    struct due_run *run;
+    if (copies->host.is_paused(copies->host.arg))
+        return 0;
+    while (count < STARTS_PER_TURN && copies->running < places && (run = next_to_start(copies, &copy)) != NULL &&
+           take_slot(copies, &run->slot)) {
+        run->phase = DUE_STARTING;
+        run->attempt++;
+        copy_changed(copies, copy);
+        count++;
+    }
+    return count;
+}
+
+static void fail_start(struct copies *copies, struct copy *copy, uint32_t index, const struct id *execution,
+                       struct error *err)
+{
+    struct due_run *run = &copy->runs[index];
+    LOG_WARN("run not started", LOG_STRING("job", copy->name), LOG_ERROR_FIELD(err));
+    if (err->code == STATUS_CONFLICT) {
+        take_back(copies, run);
+        give_up(copies, copy, index, REASON_STOOD_DOWN);
+        return;
+    }
+    (void)error_wrap(err, "not started");
+    const struct run_report report = {.execution = *execution,
+                                      .attempt = run->attempt,
+                                      .kind = REPORT_FINISHED,
+                                      .started_ms = copies->now_ms,
+                                      .outcome = RUN_FAILED,
+                                      .exit_code = -1,
+                                      .error = {err->message, strlen(err->message)}};
+    free_slot(copies, run);
+    end_attempt(copies, copy, index, &report, 0);
+}
+
+static void launch(struct copies *copies, struct copy *copy, uint32_t index)
+{
+    char id[ID_TEXT_SIZE];
+    struct due_run *run = &copy->runs[index];
+    struct run_assignment assignment = copy->job->assignment;
+    struct error err;
+    assignment.execution = due_run_id(&copy->kept.id, run->due_ms);
+    assignment.attempt = run->attempt;
+    assignment.trigger = run->is_catchup ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE;
+    assignment.scheduled_ms = run->due_ms;
+    run->phase = DUE_RUNNING;
+    run->is_start_sent = false;
+    run->flow = (struct output_flow){0, 0};
+    run->look_every_ms = LOOK_FIRST_MS;
+    run->look_boot_ms = copies->now_boot_ms + LOOK_FIRST_MS;
+    if (!store_write(copies, copy)) {
+        take_back(copies, run);
+        copy_changed(copies, copy);
+        return;
+    }
+    if (copies->host.launch(copies->host.arg, slot_of(copies, run->slot), &assignment, &run->watch, &err) !=
+        STATUS_OK) {
+        fail_start(copies, copy, index, &assignment.execution, &err);
+        return;
+    }
+    id_format(EXECUTION_ID_PREFIX, &assignment.execution, id);
+    LOG_INFO("run started", LOG_STRING("job", copy->name), LOG_STRING("run", id), LOG_U64("attempt", run->attempt));
+}
+
+void runs_launch(struct copies *copies, bool is_synced)
+{
+    for (uint32_t i = 0; i < copies->count; i++) {
+        struct copy *copy = copies->items[i];
+        for (uint32_t left = copy->run_count; left > 0; left--) {
+            const uint32_t index = copy->run_count - left;
+            if (copy->runs[index].phase == DUE_STARTING && is_synced)
+                launch(copies, copy, index);
+            else if (copy->runs[index].phase == DUE_STARTING)
+                take_back(copies, &copy->runs[index]);
+        }
+    }
+    runs_prepare_slots(copies);
+}

@@ -1,0 +1,136 @@
+/* The compiled schedule and calendars of a copy, by the host's zone data. */
+#include "agent/autonomous/copies_internal.h"
+#include "agent/text.h"
+#include "base/logging.h"
+
+enum { ZONES_LOOK_MS = 60 * 1000 };
+
+void timetable_clear(struct timetable_of_copy *timetable)
+{
+    schedule_free(timetable->schedule);
+    for (uint32_t i = 0; i < JOB_CALENDARS_MAX; i++) {
+        calendar_free(timetable->calendars[0][i]);
+        calendar_free(timetable->calendars[1][i]);
+    }
+    *timetable = (struct timetable_of_copy){.schedule = NULL};
+}
+
+static enum status compile_calendar(struct zone_table *zones, struct bytes text, struct calendar **ret,
+                                    struct error *err)
+{
+    const struct zone *zone = NULL;
+    cJSON *document;
+    if (json_parse(text.data, text.size, &document, err) != STATUS_OK)
+        return err->code;
+    const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, "timezone"));
+    enum status status = name != NULL ? zone_table_get(zones, name, &zone, err) : STATUS_OK;
+    if (status == STATUS_OK)
+        status = calendar_parse(document, zone, ret, err);
+    cJSON_Delete(document);
+    return status;
+}
+
+static enum status compile(struct copies *copies, const struct job_copy *job, struct timetable_of_copy *ret,
+                           struct error *err)
+{
+    const struct job_spec *spec = &job->spec;
+    const struct schedule_options options = {.dst_gap = spec->dst_gap,
+                                             .dst_overlap = spec->dst_overlap,
+                                             .day_match = spec->day_match,
+                                             .job = &spec->id,
+                                             .from_anchor = spec->rules.start_ms > 0,
+                                             .allows_reboot = true};
+    const struct zone *zone;
+    struct bytes calendars = job->calendars, document;
+    bool is_only;
+    if ((copies->zones == NULL && zone_table_new(copies->host.zones, &copies->zones, err) != STATUS_OK) ||
+        zone_table_get(copies->zones, spec->timezone, &zone, err) != STATUS_OK)
+        return err->code;
+    ret->rules.exclude = (const struct calendar *const *)ret->calendars[0];
+    ret->rules.only = (const struct calendar *const *)ret->calendars[1];
+    while (job_copy_next_calendar(&calendars, &is_only, &document)) {
+        uint32_t *count = is_only ? &ret->rules.only_count : &ret->rules.exclude_count;
+        if (compile_calendar(copies->zones, document, &ret->calendars[is_only][(*count)++], err) != STATUS_OK)
+            return error_wrap(err, "a calendar");
+    }
+    return schedule_parse(spec->schedules, spec->schedule_count, zone, options,
+                          options.from_anchor ? spec->rules.start_ms : spec->anchor_ms, &ret->schedule, err);
+}
+
+void timetable_compile(struct copies *copies, struct copy *copy)
+{
+    struct error err;
+    if (copy->job == NULL)
+        return;
+    timetable_clear(&copy->timetable);
+    if (compile(copies, copy->job, &copy->timetable, &err) == STATUS_OK) {
+        copy->problem[0] = '\0';
+        copy->is_told = false;
+    } else if (strncmp(copy->problem, err.message, sizeof copy->problem - 1) != 0) {
+        LOG_WARN("an autonomous job cannot run", LOG_STRING("job", copy->name), LOG_ERROR_FIELD(&err));
+        TEXT_COPY(copy->problem, err.message);
+        copy->is_told = false;
+    }
+    if (copy->timetable.schedule == NULL)
+        timetable_clear(&copy->timetable);
+    timetable_aim(copy);
+}
+
+bool timetable_next(const struct copy *copy, int64_t from_ms, int64_t *ret_ms)
+{
+    const struct job_rules *rules = &copy->job->spec.rules;
+    return schedule_next(copy->timetable.schedule, time_max(from_ms, rules->start_ms - 1), ret_ms) &&
+           (rules->end_ms == 0 || *ret_ms < rules->end_ms);
+}
+
+void timetable_aim(struct copy *copy)
+{
+    const bool decides = copy->kept.stage == KEPT_ACTIVE || copy->kept.stage == KEPT_STOOD_DOWN;
+    if (!decides || copy->timetable.schedule == NULL || !copy->job->spec.enabled ||
+        !timetable_next(copy, copy->mark_ms, &copy->next_ms))
+        copy->next_ms = INT64_MAX;
+}
+
+enum reason timetable_holds(const struct copies *copies, const struct copy *copy, int64_t at_ms, int64_t *ret_until_ms)
+{
+    if (job_copy_is_paused(copy->job->pauses, at_ms, ret_until_ms))
+        return REASON_PAUSED;
+    if (copy->kept.stage != KEPT_ACTIVE)
+        return REASON_STOOD_DOWN;
+    if (copies->host.is_paused(copies->host.arg))
+        return REASON_HOST_PAUSED;
+    return copy->job->is_draining ? REASON_HOST_DRAINING : REASON_NONE;
+}
+
+static void take_zone(void *arg, const struct zone *before, const struct zone *after)
+{
+    const struct copies *copies = arg;
+    for (uint32_t i = 0; i < copies->count; i++) {
+        struct timetable_of_copy *timetable = &copies->items[i]->timetable;
+        if (timetable->schedule != NULL && schedule_zone(timetable->schedule) == before)
+            schedule_set_zone(timetable->schedule, after);
+        for (uint32_t k = 0; k < timetable->rules.exclude_count; k++)
+            calendar_rezone(timetable->calendars[0][k], before, after);
+        for (uint32_t k = 0; k < timetable->rules.only_count; k++)
+            calendar_rezone(timetable->calendars[1][k], before, after);
+        timetable_aim(copies->items[i]);
+    }
+    LOG_INFO("the rules of a time zone have changed", LOG_STRING("zone", zone_name(after)));
+}
+
+static void keep_zone(void *arg, const char *name, const struct error *err)
+{
+    (void)arg;
+    LOG_WARN("cannot read a time zone; its previous rules stay in use", LOG_STRING("zone", name), LOG_ERROR_FIELD(err));
+}
+
+void timetables_refresh(struct copies *copies)
+{
+    if (copies->zones == NULL || copies->now_boot_ms < copies->zones_boot_ms)
+        return;
+    copies->zones_boot_ms = copies->now_boot_ms + ZONES_LOOK_MS;
+    zone_table_refresh(copies->zones, copies->now_ms / 1000, &(struct zone_refresh){take_zone, keep_zone, copies});
+    for (uint32_t i = 0; i < copies->count; i++)
+        if (copies->items[i]->timetable.schedule == NULL)
+            timetable_compile(copies, copies->items[i]);
+}
