@@ -24,6 +24,8 @@ static const struct route *const tables[] = {
     host_run_routes,
     copy_list_routes,
     copy_change_routes,
+    /* cron/ */
+    cron_routes,
     /* jobs/ */
     ping_routes,
     job_list_routes,

@@ -645,7 +645,7 @@ routes:
     summary: Turn crontab lines into autonomous jobs; the hosts follow within a minute
     takes: dry_run
     body: Adoption
-    "200": AdoptionPlan - as it was before the request
+    "200": AdoptionPlan - as it is after the request
     refuses: 404 409
   POST /api/v1/cron/release:
     id: releaseCron
@@ -1405,13 +1405,14 @@ types:
     reason: text or null - a word, such as timer, package or host_away
     detail: text or null
     remedy: text or null
-    path: text or null - this and the line are those of the first host
-    line: integer
+    path: text or null
+    line: integer - 0 if the hosts have different ones
     count: integer
-    hosts: list of text - at most 32 in pages
+    hosts: list of text - at most 32 in pages, and of entries that a plan leaves out
   CronJob:
     id: JobId or null - null until it is created
     name: text
+    error?: text - why it was not created
     deleted?: boolean - the release deletes it
     groups?: list of CronHosts
   CronTwin:
@@ -1435,7 +1436,6 @@ types:
     groups: list of CronHosts
   CronEntryPage:
     entries: list of CronEntry
-    total: integer
     next_cursor: text or null
   CronNote:
     host: text

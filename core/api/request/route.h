@@ -28,6 +28,7 @@ extern const struct route cluster_routes[], snapshot_routes[], snapshot_file_rou
     executor_try_routes[], quarantine_routes[];
 extern const struct route host_routes[], host_token_routes[], host_run_routes[], copy_list_routes[],
     copy_change_routes[];
+extern const struct route cron_routes[];
 extern const struct route ping_routes[], job_list_routes[], edit_routes[], export_routes[], import_routes[],
     job_routes[], upcoming_routes[], explain_routes[], version_routes[], backfill_routes[], schedule_routes[];
 extern const struct route calendar_and_lock_routes[], pause_routes[], notifier_routes[], variable_routes[],

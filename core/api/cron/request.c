@@ -1,0 +1,247 @@
+/* Reads the requests about the inventory, and takes them through their steps. */
+#include "api/cron/cron_internal.h"
+
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/request/answer.h"
+#include "api/request/consistent_read.h"
+#include "api/request/query.h"
+#include "api/request/route.h"
+#include "api/request/scan.h"
+#include "job/document.h"
+#include "job/read_member.h"
+#include "state/hosts/match.h"
+#include "state/rows/members.h"
+
+enum { QUERY_HOSTS_SIZE = 4200 };
+
+#define AT(member) offsetof(struct cron_request, member)
+static const uint16_t buffers[] = {AT(patterns),    AT(names),        AT(hosts),  AT(host_names), AT(lines),
+                                   AT(line_texts),  AT(entry_bytes),  AT(listed), AT(orders),     AT(order_lines),
+                                   AT(order_texts), AT(refused_jobs), AT(out)};
+enum { BUFFER_COUNT = sizeof buffers / sizeof *buffers };
+
+static struct buffer *buffer_at(struct cron_request *r, size_t index)
+{
+    return (struct buffer *)(void *)((char *)r + buffers[index]);
+}
+
+uint32_t cron_keep_text(struct buffer *texts, const char *text)
+{
+    if (texts->size == 0)
+        buffer_append_char(texts, '\0');
+    const size_t offset = texts->size;
+    buffer_append(texts, text, strlen(text) + 1);
+    return texts->failed == STATUS_OK ? (uint32_t)offset : 0;
+}
+
+const char *cron_text_at(const struct buffer *texts, uint32_t offset)
+{
+    return offset != 0 ? texts->data + offset : "";
+}
+
+static void discard(void *data)
+{
+    struct cron_request *r = data;
+    if (r->is_creating)
+        subrequest_forget(&r->api->subrequests, r->creation);
+    for (size_t i = 0; i < BUFFER_COUNT; i++)
+        buffer_deinit(buffer_at(r, i));
+    free(r);
+}
+
+/* --- the steps --- */
+
+static enum status read_state(void *data, struct state_view *view, struct buffer *unused, struct error *err)
+{
+    struct cron_request *r = data;
+    (void)unused; /* it ends with the scan */
+    r->view = view;
+    r->err = err;
+    buffer_clear(&r->out);
+    buffer_clear(&r->listed);
+    r->w = json_writer_on(&r->out);
+    json_object_begin(&r->w);
+    enum status status = zone_table_new(r->loader, &r->zones, err);
+    if (status == STATUS_OK)
+        status = cron_load_hosts(r);
+    if (status == STATUS_OK)
+        status = r->route->read(r);
+    zone_table_free(r->zones);
+    r->zones = NULL;
+    for (size_t i = 0; i < BUFFER_COUNT; i++)
+        if (buffer_at(r, i)->failed != STATUS_OK)
+            return error_set(err, buffer_at(r, i)->failed,
+                             "the inventory is too large for one answer; name fewer hosts");
+    if (status == STATUS_OK)
+        json_object_end(&r->w);
+    return status;
+}
+
+void cron_answer(struct operation *operation)
+{
+    struct cron_request *r = operation->data;
+    answer_json(operation->api, operation->token, 200, &r->out, NULL);
+    operation_end(operation);
+}
+
+static void on_read(struct operation *operation, enum status status, const struct error *err)
+{
+    const struct cron_request *r = operation->data;
+    if (status != STATUS_OK)
+        operation_refuse(operation, err);
+    else if (r->orders.size == 0 || r->has_ordered)
+        cron_answer(operation);
+    else
+        cron_give_orders(operation);
+}
+
+void cron_read(struct operation *operation)
+{
+    scan_for(operation, read_state, on_read);
+}
+
+/* --- the request --- */
+
+static bool is_kind(const char *word)
+{
+    for (int kind = 0; kind < CRON_KIND_COUNT; kind++)
+        if (strcmp(word, cron_kind_word((enum cron_kind)kind)) == 0)
+            return true;
+    return false;
+}
+
+static enum status read_query(struct cron_request *r, const struct http_request *request, struct error *err)
+{
+    char hosts[QUERY_HOSTS_SIZE] = "";
+    enum status status = query_check(request, r->route->query, err);
+    if (status == STATUS_OK)
+        status = pagination_parse(request, r->route->cursor, &r->page, err);
+    if (status == STATUS_OK)
+        status = query_text(request, "host", hosts, sizeof hosts, err);
+    if (status == STATUS_OK)
+        status = query_text(request, "user", r->user, sizeof r->user, err);
+    if (status == STATUS_OK)
+        status = query_text(request, "kind", r->kind, sizeof r->kind, err);
+    if (status == STATUS_OK)
+        status = query_text(request, "search", r->search, sizeof r->search, err);
+    if (status == STATUS_OK)
+        r->has_adoptable = query_bool(request, "adoptable", &r->is_adoptable, &status, err);
+    if (status == STATUS_OK)
+        (void)query_bool(request, "dry_run", &r->is_dry, &status, err);
+    if (status == STATUS_OK && r->kind[0] != '\0' && !is_kind(r->kind))
+        return error_set(err, STATUS_MALFORMED, "query parameter kind is crontab, timer, anacron or script");
+    for (char *rest = hosts[0] != '\0' ? hosts : NULL, *word;
+         status == STATUS_OK && (word = strsep(&rest, ",")) != NULL;) {
+        if (!host_pattern_is_valid(word))
+            return error_set(err, STATUS_MALFORMED, "query parameter host has names or patterns, such as db-1,web-*");
+        texts_add(&r->patterns, word);
+    }
+    return status;
+}
+
+/* An empty list is refused, because it would stand for all. */
+static void read_list(const struct fields *body, const char *key, bool has_patterns, struct buffer *out)
+{
+    const cJSON *list = field_get(body, key), *item;
+    bool is_valid = cJSON_IsArray(list) && list->child != NULL;
+    int patterns = 0;
+    cJSON_ArrayForEach(item, list) {
+        is_valid = is_valid && cJSON_IsString(item) && (!has_patterns || host_pattern_is_valid(item->valuestring));
+        if (!is_valid)
+            break;
+        patterns += has_patterns && !host_name_is_valid(item->valuestring);
+        texts_add(out, item->valuestring);
+    }
+    if (list != NULL && !is_valid)
+        field_refuse(body, key, "must be a list of at least one %s", has_patterns ? "name or pattern" : "text");
+    else if (patterns > HOST_PATTERNS_MAX)
+        field_refuse(body, key, "has more than %d patterns", HOST_PATTERNS_MAX);
+}
+
+static void read_text(const struct fields *body, const char *key, char *out, size_t size)
+{
+    const char *text = field_string(body, key, "");
+    if (strlen(text) < size)
+        memcpy(out, text, strlen(text) + 1);
+    else
+        field_refuse(body, key, "is too long");
+}
+
+static enum status read_body(struct cron_request *r, struct bytes text, struct field_errors *errors, struct error *err)
+{
+    cJSON *json = NULL;
+    if (cluster_feature_level(r->api->config.cluster) < 3)
+        return error_set(err, STATUS_CONFLICT, "this request " JOB_NEEDS_LEVEL_3);
+    enum status status = json_parse_request(text.data, text.size, &json, err);
+    if (status == STATUS_OK && !cJSON_IsObject(json))
+        status = error_set(err, STATUS_MALFORMED, "the body must be a JSON object");
+    if (status == STATUS_OK) {
+        const struct fields body = {.object = json, .prefix = "", .errors = errors};
+        fields_check_known(&body, r->route->fields, (const char *const[]){"all", "hosts", NULL});
+        read_list(&body, r->route->list, false, &r->names);
+        read_list(&body, "hosts", true, &r->patterns);
+        read_text(&body, "user", r->user, sizeof r->user);
+        read_text(&body, "search", r->search, sizeof r->search);
+        read_text(&body, "digest", r->digest, sizeof r->digest);
+        if (field_bool(&body, "all", false) == (field_get(&body, r->route->list) != NULL))
+            field_refuse(&body, r->route->list, "give either this list or \"all\": true");
+        if (r->route == &cron_adopt && !r->is_dry && r->digest[0] == '\0')
+            field_refuse(&body, "digest", "is required; the same request with ?dry_run=true gives it");
+    }
+    cJSON_Delete(json);
+    return status;
+}
+
+static void handle(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    const struct cron_route *route = match->route->data;
+    struct field_errors errors = {.count = 0};
+    struct api *api = arg;
+    struct error err;
+    if (route->list != NULL && api_confirm(api, request))
+        return;
+    struct cron_request *r = malloc(sizeof *r);
+    if (r == NULL) {
+        answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
+        return;
+    }
+    *r = (struct cron_request){.route = route,
+                               .api = api,
+                               .loader = scheduler_zone_loader(api->config.scheduler),
+                               .now_ms = cluster_wall_ms(api->config.cluster),
+                               .has_peer = request->peer != NULL};
+    if (r->has_peer)
+        memcpy(r->peer, request->peer, sizeof r->peer);
+    for (size_t i = 0; i < BUFFER_COUNT; i++)
+        buffer_init(buffer_at(r, i), CRON_WORK_BYTES_MAX);
+    r->out.limit = API_ANSWER_MAX;
+    struct operation *operation = operation_begin(api, request, cron_on_ordered, r, discard);
+    if (operation == NULL)
+        return;
+    if (match->param_count > 0) {
+        buffer_append(&r->names, match->params[0].data, match->params[0].size);
+        buffer_append_char(&r->names, '\0');
+    }
+    enum status status = read_query(r, request, &err);
+    if (status == STATUS_OK && route->list != NULL)
+        status = read_body(r, request->body, &errors, &err);
+    if (status != STATUS_OK)
+        operation_refuse(operation, &err);
+    else if (errors.count > 0)
+        operation_refuse_fields(operation, STATUS_INVALID, &errors);
+    else
+        cron_read(operation);
+}
+
+const struct route cron_routes[] = {
+    {METHOD_GET, "/api/v1/cron/entries", handle, ROLE_ADMINISTRATOR, &cron_list},
+    {METHOD_GET, "/api/v1/cron/entries/:entry", handle, ROLE_ADMINISTRATOR, &cron_get},
+    {METHOD_GET, "/api/v1/cron/notes", handle, ROLE_ADMINISTRATOR, &cron_notes},
+    {METHOD_GET, "/api/v1/cron/jobs", handle, ROLE_ADMINISTRATOR, &cron_jobs},
+    {METHOD_POST, "/api/v1/cron/adopt", handle, ROLE_ADMINISTRATOR, &cron_adopt},
+    {METHOD_POST, "/api/v1/cron/release", handle, ROLE_ADMINISTRATOR, &cron_release},
+    {.pattern = NULL},
+};
