@@ -1,0 +1,299 @@
+/* cron adopt: preview, question, order. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ctl/commands/commands.h"
+#include "ctl/commands/cron/cron.h"
+#include "ctl/commands/host/host.h"
+#include "ctl/terminal/show.h"
+
+enum { LEFT_SHOWN_MAX = 5, REASONS_MAX = 64 };
+
+/* Lines are counted for each host. */
+struct tally {
+    int64_t jobs, lines, hosts;
+    int64_t adopted, adopting, left;
+};
+
+static bool is_ordered(const cJSON *group)
+{
+    return member_is(group, "status", "adoptable") || member_is(group, "status", "failed") ||
+           member_is(group, "status", "stood_down");
+}
+
+static bool is_awaited(const cJSON *group)
+{
+    return is_ordered(group) || member_is(group, "status", "adopting");
+}
+
+static bool is_left(const cJSON *group)
+{
+    return member_is(group, "status", "blocked") || member_is(group, "status", "releasing");
+}
+
+static const cJSON *first_ordered(const cJSON *entry)
+{
+    const cJSON *group;
+    FOR_EACH_IN(group, entry, "groups")
+        if (is_ordered(group))
+            return group;
+    return NULL;
+}
+
+static struct tally tally_of(const cJSON *plan)
+{
+    struct tally tally = {.jobs = 0};
+    struct host_set hosts;
+    const cJSON *entry, *group;
+    host_set_init(&hosts);
+    FOR_EACH_IN(entry, plan, "entries") {
+        tally.jobs += first_ordered(entry) != NULL;
+        FOR_EACH_IN(group, entry, "groups") {
+            int64_t *sum = is_ordered(group)   ? &tally.lines
+                           : is_awaited(group) ? &tally.adopting
+                           : is_left(group)    ? &tally.left
+                                               : &tally.adopted;
+            *sum += member_int(group, "count", 0);
+            if (is_ordered(group))
+                host_set_add_group(&hosts, group);
+        }
+    }
+    tally.hosts = hosts.known.count;
+    host_set_deinit(&hosts);
+    return tally;
+}
+
+/* --- the preview --- */
+
+static void add_line_cells(struct table *table, const cJSON *entry, const cJSON *group)
+{
+    table_cell(table, CELL_PLAIN, member_string(entry, "user"));
+    table_cell(table, CELL_PLAIN, member_string(entry, "schedule"));
+    cron_place_cell(table, group);
+    table_cell(table, CELL_PLAIN, member_string(entry, "command"));
+}
+
+static void show_ordered(struct invocation *invocation, const cJSON *plan, const struct tally *tally)
+{
+    static const char *const columns[] = {"JOB", "HOSTS", "USER", "SCHEDULE", "FILE", "COMMAND", NULL};
+    const cJSON *entry;
+    struct table table;
+    cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s on %" PRId64 " %s %s %" PRId64 " %s:", tally->lines,
+             cron_plural(tally->lines, "line", "lines"), tally->hosts, cron_plural(tally->hosts, "host", "hosts"),
+             cron_plural(tally->lines, "becomes", "become"), tally->jobs, cron_plural(tally->jobs, "job", "jobs"));
+    cron_table_init(invocation, &table, columns);
+    FOR_EACH_IN(entry, plan, "entries") {
+        const cJSON *job = cJSON_GetObjectItemCaseSensitive(entry, "job"), *group = first_ordered(entry);
+        if (group == NULL)
+            continue;
+        table_cellf(&table, CELL_GOOD, "%s%s", text_of_member(job, "name"),
+                    member_string(job, "id") != NULL ? " (exists)" : "");
+        cron_hosts_cell(&table, entry, is_ordered);
+        add_line_cells(&table, entry, group);
+    }
+    cron_print_indented(invocation, &table);
+    buffer_append_char(&invocation->out, '\n');
+}
+
+static void add_left_row(struct table *table, const cJSON *entry, const cJSON *group)
+{
+    char id[CRON_SHORT_ID_SIZE];
+    table_cell(table, CELL_PLAIN, cron_short_id(text_of_member(entry, "id"), id));
+    cron_group_cell(table, group);
+    add_line_cells(table, entry, group);
+}
+
+/* All lines that are left for the same reason as `like`. */
+static void show_left(struct invocation *invocation, const cJSON *plan, const cJSON *like)
+{
+    static const char *const columns[] = {"ENTRY", "HOSTS", "USER", "SCHEDULE", "FILE", "COMMAND", NULL};
+    const bool shows_all = arguments_has(&invocation->arguments, "wide") || invocation->arguments.operand_count > 0;
+    const cJSON *entry, *group;
+    struct table table;
+    int64_t rows = 0;
+    cron_table_init(invocation, &table, columns);
+    FOR_EACH_IN(entry, plan, "entries")
+        FOR_EACH_IN(group, entry, "groups")
+            if (is_left(group) && member_is(group, "detail", text_of_member(like, "detail")) &&
+                (rows++ < LEFT_SHOWN_MAX || shows_all))
+                add_left_row(&table, entry, group);
+    cron_say(invocation, CELL_BUSY, "Not adopted: %s.", text_of_member(like, "detail"));
+    cron_print_indented(invocation, &table);
+    if (rows > LEFT_SHOWN_MAX && !shows_all)
+        cron_say(invocation, CELL_FAINT, "  and %" PRId64 " more; --wide shows them", rows - LEFT_SHOWN_MAX);
+    if (member_string(like, "remedy") != NULL)
+        cron_say(invocation, CELL_PLAIN, "  Remedy: %s.", member_string(like, "remedy"));
+    buffer_append_char(&invocation->out, '\n');
+}
+
+static void show_all_left(struct invocation *invocation, const cJSON *plan)
+{
+    const char *shown[REASONS_MAX];
+    const cJSON *entry, *group;
+    size_t count = 0;
+    FOR_EACH_IN(entry, plan, "entries")
+        FOR_EACH_IN(group, entry, "groups") {
+            size_t i = 0;
+            while (i < count && !member_is(group, "detail", shown[i]))
+                i++;
+            if (!is_left(group) || i < count || count == REASONS_MAX)
+                continue;
+            shown[count++] = text_of_member(group, "detail");
+            show_left(invocation, plan, group);
+        }
+}
+
+/* What will change comes last, next to the question. */
+static void show_preview(struct invocation *invocation, const cJSON *plan, const struct tally *tally)
+{
+    const int64_t done = tally->adopted + tally->adopting;
+    show_all_left(invocation, plan);
+    if (tally->lines > 0)
+        show_ordered(invocation, plan, tally);
+    if (done > 0)
+        cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s adopted already%s.", done,
+                 cron_plural(done, "line is", "lines are"), tally->adopting > 0 ? ", or about to be" : "");
+    if (member_true(plan, "more"))
+        cron_say(invocation, CELL_BUSY, "There are more entries than one call takes; repeat the command afterwards.");
+    if (tally->lines > 0)
+        cron_say(invocation, CELL_PLAIN,
+                 "Each line becomes a comment, and its host runs the job, also without the cluster. "
+                 "chronosctl cron release undoes it.");
+    else if (done == 0)
+        cron_say(invocation, CELL_PLAIN, "There is nothing to adopt.");
+}
+
+/* --- the order --- */
+
+/* Adds the entry's hosts to `jobs`. False: the cluster has refused its job. */
+static bool await_entry(cJSON *jobs, const cJSON *entry, const cJSON *afterwards)
+{
+    const cJSON *job = cJSON_GetObjectItemCaseSensitive(afterwards, "job");
+    char id[CRON_SHORT_ID_SIZE];
+    if (member_string(job, "id") != NULL || first_ordered(entry) == NULL) {
+        cron_await(jobs, job, entry, is_awaited);
+        return true;
+    }
+    complain(cron_short_id(text_of_member(entry, "id"), id), "not adopted: %s",
+             member_string(job, "error") != NULL ? member_string(job, "error") : "the entry has gone meanwhile");
+    return false;
+}
+
+/* The preview has the hosts, and the plan after the order has the ids of the jobs. */
+static int await_plan(struct invocation *invocation, const cJSON *preview, cJSON *plan)
+{
+    cJSON *jobs = cJSON_CreateArray();
+    const cJSON *entry;
+    struct map afterwards;
+    bool has_all_jobs = true;
+    map_init(&afterwards);
+    int code = jobs != NULL ? cron_map_by_id(plan, "entries", &afterwards) : host_no_memory();
+    FOR_EACH_IN(entry, preview, "entries")
+        if (code == EXIT_CODE_OK && !await_entry(jobs, entry, cron_with_id_of(&afterwards, entry)))
+            has_all_jobs = false;
+    if (code == EXIT_CODE_OK)
+        code = cron_wait(invocation, jobs, true, plan);
+    map_deinit(&afterwards);
+    cJSON_Delete(jobs);
+    return code == EXIT_CODE_OK && !has_all_jobs ? EXIT_CODE_REFUSED : code;
+}
+
+static int order(struct invocation *invocation, cJSON *body, const cJSON *preview, const struct tally *tally)
+{
+    char question[80];
+    cJSON *plan = NULL;
+    (void)snprintf(question, sizeof question, "Adopt %" PRId64 " %s?", tally->lines,
+                   cron_plural(tally->lines, "line", "lines")); /* fits */
+    int code = cron_confirm(invocation, question);
+    if (code == EXIT_CODE_OK && cJSON_AddStringToObject(body, "digest", text_of_member(preview, "digest")) == NULL)
+        code = host_no_memory();
+    if (code == EXIT_CODE_OK)
+        code = cron_post(invocation, "/api/v1/cron/adopt", body, &plan);
+    if (code == EXIT_CODE_OK)
+        code = await_plan(invocation, preview, plan);
+    cJSON_Delete(plan);
+    return code;
+}
+
+/* An entry that the user has named, and that no host takes. */
+static bool has_refused_entry(struct invocation *invocation, const cJSON *plan)
+{
+    const cJSON *entry, *group;
+    bool has_one = false;
+    if (invocation->arguments.operand_count == 0)
+        return false;
+    FOR_EACH_IN(entry, plan, "entries") {
+        char id[CRON_SHORT_ID_SIZE];
+        bool is_taken = false;
+        FOR_EACH_IN(group, entry, "groups")
+            is_taken = is_taken || !is_left(group);
+        if (!is_taken)
+            complain(NULL, member_int(entry, "count", 0) > 0 ? "no host can adopt %s" : "none of these hosts has %s",
+                     cron_short_id(text_of_member(entry, "id"), id));
+        has_one = has_one || !is_taken;
+    }
+    return has_one;
+}
+
+static int follow_preview(struct invocation *invocation, cJSON *body, cJSON *preview)
+{
+    const struct tally tally = tally_of(preview);
+    const bool is_dry = arguments_switch(&invocation->arguments, "dry-run", false);
+    const bool is_data = invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML;
+    int code = EXIT_CODE_OK;
+    if (invocation->format == FORMAT_TABLE)
+        show_preview(invocation, preview, &tally);
+    if (!is_dry && tally.lines > 0)
+        code = order(invocation, body, preview, &tally);
+    else if (!is_dry && tally.adopting > 0)
+        code = await_plan(invocation, preview, preview);
+    else if (is_data)
+        code = invocation_show(invocation, preview);
+    if (code == EXIT_CODE_OK)
+        code = invocation_print(invocation);
+    return code == EXIT_CODE_OK && has_refused_entry(invocation, preview) ? EXIT_CODE_REFUSED : code;
+}
+
+static int run_cron_adopt(struct invocation *invocation)
+{
+    static const char *const filters[] = {"user", "search"};
+    cJSON *body = NULL, *preview = NULL;
+    int code = cron_body(invocation, "entries", &body);
+    for (size_t i = 0; i < sizeof filters / sizeof *filters && code == EXIT_CODE_OK; i++) {
+        const char *text = arguments_text(&invocation->arguments, filters[i]);
+        if (text != NULL && cJSON_AddStringToObject(body, filters[i], text) == NULL)
+            code = host_no_memory();
+    }
+    if (code == EXIT_CODE_OK)
+        code = cron_post(invocation, "/api/v1/cron/adopt?dry_run=true", body, &preview);
+    if (code == EXIT_CODE_OK)
+        code = follow_preview(invocation, body, preview);
+    cJSON_Delete(preview);
+    cJSON_Delete(body);
+    return code;
+}
+
+static const struct flag cron_adopt_flags[] = {
+    {"all", 0, FLAG_SWITCH, NULL, "all entries that the other flags select"},
+    CRON_FILTER_FLAGS,
+    CRON_CHANGE_FLAGS,
+    END_OF_FLAGS,
+};
+
+const struct command command_cron_adopt = {
+    .group = "cron",
+    .name = "adopt",
+    .operands = "[ENTRY...]",
+    .operands_max = ARGUMENTS_MAX,
+    .flags = cron_adopt_flags,
+    .run = run_cron_adopt,
+    .summary = "Turn crontab lines into jobs that their hosts run, also without the cluster",
+    .details =
+        "It prints a preview, asks, and waits for the hosts. Equal lines become one job. The exit code is 1 if a\n"
+        "host has not adopted its line, or if no host can adopt an ENTRY. You can repeat the command.\n"
+        "\n"
+        "Examples:\n"
+        "  chronosctl cron adopt --all --dry-run\n"
+        "  chronosctl cron adopt 3f09c2a1 --hosts web-01\n",
+};

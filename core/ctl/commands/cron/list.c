@@ -1,0 +1,299 @@
+/* cron list and get. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/cron/cron.h"
+#include "ctl/commands/host/host.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/terminal/show.h"
+
+enum { TWINS_SHOWN_MAX = 10, TWIN_HOSTS_WIDTH = 40 };
+
+/* --- list --- */
+
+/* For a blocked group, the reason says more than the status. */
+static const char *word_of(const cJSON *group)
+{
+    return text_of_member(group, member_is(group, "status", "blocked") ? "reason" : "status");
+}
+
+static int64_t count_word(const cJSON *from, const cJSON *end, const char *word)
+{
+    int64_t count = 0;
+    for (const cJSON *group = from; group != end; group = group->next)
+        count += strcmp(word_of(group), word) == 0 ? member_int(group, "count", 0) : 0;
+    return count;
+}
+
+/* "adopted", or "19 adopted, 1 failed" */
+static void status_cell(struct table *table, const cJSON *entry)
+{
+    const cJSON *groups = cJSON_GetObjectItemCaseSensitive(entry, "groups"), *group;
+    enum cell_style style = CELL_PLAIN;
+    struct buffer text;
+    buffer_init(&text, CELL_TEXT_MAX);
+    cJSON_ArrayForEach(group, groups) {
+        const char *word = word_of(group);
+        const int64_t count = count_word(group, NULL, word);
+        const enum cell_style own = cron_status_style(text_of_member(group, "status"));
+        if (count_word(groups->child, group, word) > 0)
+            continue;
+        style = text.size == 0 || own == CELL_BAD ? own : style == CELL_BAD ? CELL_BAD : CELL_PLAIN;
+        if (count < member_int(entry, "count", 0))
+            buffer_appendf(&text, "%s%" PRId64 " ", text.size > 0 ? ", " : "", count);
+        buffer_append_string(&text, word);
+    }
+    table_cell(table, style, text.data);
+    buffer_deinit(&text);
+}
+
+static void next_cell(struct invocation *invocation, struct table *table, const cJSON *entry)
+{
+    cJSON *first = cJSON_CreateObject();
+    const char *next = cJSON_GetStringValue(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(entry, "next"), 0));
+    if (next != NULL)
+        (void)cJSON_AddStringToObject(first, "next", next); /* without memory, less is shown */
+    time_cell(invocation, table, first, "next");
+    cJSON_Delete(first);
+}
+
+static void add_entry_row(struct invocation *invocation, struct table *table, const cJSON *entry, bool has_jobs)
+{
+    const bool differs = cJSON_HasObjectItem(entry, "differs");
+    char id[CRON_SHORT_ID_SIZE];
+    table_cellf(table, differs ? CELL_BUSY : CELL_PLAIN, "%s%s", cron_short_id(text_of_member(entry, "id"), id),
+                differs ? "*" : "");
+    cron_hosts_cell(table, entry, NULL);
+    table_cell(table, CELL_PLAIN, member_string(entry, "user"));
+    table_cell(table, CELL_PLAIN, member_string(entry, "schedule"));
+    next_cell(invocation, table, entry);
+    status_cell(table, entry);
+    if (has_jobs)
+        table_cell(table, CELL_PLAIN, member_string(cJSON_GetObjectItemCaseSensitive(entry, "job"), "name"));
+    if (arguments_has(&invocation->arguments, "wide")) {
+        table_cell(table, CELL_PLAIN, member_string(entry, "timezone"));
+        cron_place_cell(table, cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(entry, "groups"), 0));
+    }
+    table_cell(table, CELL_PLAIN, member_string(entry, "command"));
+}
+
+static void say_twin(struct invocation *invocation, const cJSON *entry, const cJSON *twin)
+{
+    char own[CRON_SHORT_ID_SIZE], other[CRON_SHORT_ID_SIZE];
+    const cJSON *item;
+    struct host_set hosts;
+    struct buffer text;
+    host_set_init(&hosts);
+    buffer_init(&text, OUT_BYTES_MAX);
+    FOR_EACH_IN(item, entry, "groups")
+        host_set_add_group(&hosts, item);
+    host_set_append(&hosts, member_int(entry, "count", 0), TWIN_HOSTS_WIDTH, &text);
+    buffer_appendf(&text, " differs from %s on %" PRId64 " hosts in its",
+                   cron_short_id(text_of_member(twin, "from"), other), member_int(twin, "hosts", 0));
+    FOR_EACH_IN(item, twin, "in")
+        buffer_appendf(&text, " %s%s", cJSON_IsString(item) ? item->valuestring : "?",
+                       item->next == NULL         ? ""
+                       : item->next->next == NULL ? " and"
+                                                  : ",");
+    cron_say(invocation, CELL_BUSY, "* %s on %s", cron_short_id(text_of_member(entry, "id"), own),
+             text.size > 0 ? text.data : "");
+    buffer_deinit(&text);
+    host_set_deinit(&hosts);
+}
+
+static void say_twins(struct invocation *invocation, const cJSON *entries)
+{
+    const cJSON *entry;
+    int count = 0;
+    cJSON_ArrayForEach(entry, entries) {
+        const cJSON *twin = cJSON_GetObjectItemCaseSensitive(entry, "differs");
+        if (twin != NULL && count++ == 0)
+            buffer_append_char(&invocation->out, '\n');
+        if (twin != NULL && (count <= TWINS_SHOWN_MAX || arguments_has(&invocation->arguments, "wide")))
+            say_twin(invocation, entry, twin);
+        else if (twin != NULL && count == TWINS_SHOWN_MAX + 1)
+            cron_say(invocation, CELL_BUSY, "* --wide explains the others");
+    }
+}
+
+static int entry_table(struct invocation *invocation, const cJSON *entries)
+{
+    const char *columns[TABLE_COLUMNS_MAX] = {"ENTRY", "HOSTS", "USER", "SCHEDULE", "NEXT", "STATUS"};
+    size_t count = 6;
+    const cJSON *entry;
+    struct table table;
+    bool has_jobs = false;
+    cJSON_ArrayForEach(entry, entries)
+        has_jobs = has_jobs || cJSON_IsObject(cJSON_GetObjectItemCaseSensitive(entry, "job"));
+    if (has_jobs)
+        columns[count++] = "JOB";
+    if (arguments_has(&invocation->arguments, "wide")) {
+        columns[count++] = "TIMEZONE";
+        columns[count++] = "FILE";
+    }
+    columns[count] = "COMMAND";
+    cron_table_init(invocation, &table, columns);
+    cJSON_ArrayForEach(entry, entries)
+        add_entry_row(invocation, &table, entry, has_jobs);
+    int code = invocation_table(invocation, &table);
+    say_twins(invocation, entries);
+    if (code == EXIT_CODE_OK)
+        code = invocation_print(invocation);
+    if (entries->child == NULL && invocation->out_is_terminal)
+        complain(NULL, "no host has such an entry; chronosctl host list shows the hosts");
+    return code != EXIT_CODE_OK ? code : cron_show_notes(invocation, true);
+}
+
+static int run_cron_list(struct invocation *invocation)
+{
+    static const char *const filters[] = {"user", "kind", "search"};
+    const struct arguments *arguments = &invocation->arguments;
+    struct buffer path;
+    cJSON *answer = NULL;
+    if (arguments_switch(arguments, "notes", false))
+        return cron_show_notes(invocation, false);
+    int code = cron_path(invocation, "entries", &path);
+    for (size_t i = 0; i < sizeof filters / sizeof *filters; i++)
+        if (arguments_has(arguments, filters[i]))
+            query_append(&path, filters[i], arguments_text(arguments, filters[i]));
+    if (arguments_has(arguments, "adoptable"))
+        query_append(&path, "adoptable", arguments_switch(arguments, "adoptable", true) ? "true" : "false");
+    if (code == EXIT_CODE_OK)
+        code = path.failed != STATUS_OK
+                   ? complain_usage("the filters are too long")
+                   : rest_list(invocation, path.data, "entries", arguments_number(arguments, "limit", 0), &answer);
+    const cJSON *entries = cJSON_GetObjectItemCaseSensitive(answer, "entries");
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_NAME)
+        host_append_names(invocation, entries, "id");
+    else if (code == EXIT_CODE_OK)
+        code =
+            invocation->format == FORMAT_TABLE ? entry_table(invocation, entries) : invocation_show(invocation, answer);
+    cJSON_Delete(answer);
+    buffer_deinit(&path);
+    return code;
+}
+
+/* --- get --- */
+
+static void say_member(struct invocation *invocation, const char *label, const char *text)
+{
+    if (text != NULL && text[0] != '\0')
+        cron_say(invocation, CELL_PLAIN, "%-10s %s", label, text);
+}
+
+static void say_lists(struct invocation *invocation, const cJSON *entry)
+{
+    const cJSON *item;
+    const char *label = "env:";
+    struct buffer text;
+    FOR_EACH_IN(item, entry, "env") {
+        cron_say(invocation, CELL_PLAIN, "%-10s %s=%s", label, item->string != NULL ? item->string : "",
+                 cJSON_IsString(item) ? item->valuestring : "");
+        label = "";
+    }
+    buffer_init(&text, OUT_BYTES_MAX);
+    label = "next:";
+    FOR_EACH_IN(item, entry, "next") {
+        buffer_clear(&text);
+        append_exact_time(invocation, cJSON_GetStringValue(item), &text);
+        say_member(invocation, label, text.data);
+        label = "";
+    }
+    buffer_deinit(&text);
+}
+
+static void say_group(struct invocation *invocation, const cJSON *group)
+{
+    const char *status = text_of_member(group, "status");
+    struct host_set hosts;
+    struct buffer text;
+    host_set_init(&hosts);
+    buffer_init(&text, OUT_BYTES_MAX);
+    host_set_add_group(&hosts, group);
+    host_set_append(&hosts, member_int(group, "count", 0), 0, &text);
+    buffer_appendf(&text, ": %s", text_of_member(group, "path"));
+    if (member_int(group, "line", 0) > 0)
+        buffer_appendf(&text, ":%" PRId64, member_int(group, "line", 0));
+    buffer_append_char(&invocation->out, '\n');
+    cron_say(invocation, cron_status_style(status), "%s on %s", status, text.size > 0 ? text.data : "");
+    if (member_string(group, "detail") != NULL)
+        cron_say(invocation, CELL_PLAIN, "  reason: %s", member_string(group, "detail"));
+    if (member_string(group, "remedy") != NULL)
+        cron_say(invocation, CELL_PLAIN, "  remedy: %s", member_string(group, "remedy"));
+    buffer_deinit(&text);
+    host_set_deinit(&hosts);
+}
+
+static void say_entry(struct invocation *invocation, const cJSON *entry)
+{
+    static const char *const members[][2] = {{"id:", "id"},
+                                             {"kind:", "kind"},
+                                             {"cron:", "cron"},
+                                             {"schedule:", "schedule"},
+                                             {"timezone:", "timezone"},
+                                             {"user:", "user"},
+                                             {"command:", "command"},
+                                             {"input:", "input"}};
+    const cJSON *group;
+    for (size_t i = 0; i < sizeof members / sizeof *members; i++)
+        say_member(invocation, members[i][0], member_string(entry, members[i][1]));
+    say_lists(invocation, entry);
+    say_member(invocation, "job:", member_string(cJSON_GetObjectItemCaseSensitive(entry, "job"), "name"));
+    FOR_EACH_IN(group, entry, "groups")
+        say_group(invocation, group);
+}
+
+static int run_cron_get(struct invocation *invocation)
+{
+    cJSON *entry = NULL;
+    int code = host_call(invocation, "GET", "cron/entries", invocation->arguments.operands[0], NULL, NULL, &entry);
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
+        say_entry(invocation, entry);
+    else if (code == EXIT_CODE_OK && invocation->format == FORMAT_NAME)
+        cron_say(invocation, CELL_PLAIN, "%s", text_of_member(entry, "id"));
+    else if (code == EXIT_CODE_OK)
+        code = invocation_show(invocation, entry);
+    cJSON_Delete(entry);
+    return code;
+}
+
+/* --- flags and help --- */
+
+static const struct flag cron_list_flags[] = {
+    CRON_FILTER_FLAGS,
+    {"kind", 0, FLAG_TEXT, "KIND", "only entries of this kind: crontab, timer, anacron or script"},
+    {"adoptable", 0, FLAG_SWITCH, NULL, "only entries that some host can adopt"},
+    {"notes", 0, FLAG_SWITCH, NULL, "list the files that were not read, and the hosts without an inventory"},
+    {"limit", 0, FLAG_NUMBER, "N", "show at most N entries (default: all)"},
+    WIDE_FLAG,
+    END_OF_FLAGS,
+};
+
+const struct command command_cron_list = {
+    .group = "cron",
+    .name = "list",
+    .operands = "",
+    .flags = cron_list_flags,
+    .run = run_cron_list,
+    .summary = "List the crontab lines and timers of all hosts",
+    .details = "Equal entries of many hosts are one row. A * marks an entry that differs from what more hosts have.\n"
+               "Secrets stay on the hosts; ${cron:...} stands for them.\n"
+               "\n"
+               "Examples:\n"
+               "  chronosctl cron list --adoptable\n"
+               "  chronosctl cron list --hosts 'web-*' --search backup --wide\n",
+};
+
+const struct command command_cron_get = {
+    .group = "cron",
+    .name = "get",
+    .operands = "ENTRY",
+    .operands_min = 1,
+    .operands_max = 1,
+    .run = run_cron_get,
+    .summary = "Show an entry: its variables, next times, hosts and files",
+    .details = "Example:\n"
+               "  chronosctl cron get 3f09c2a1\n",
+};

@@ -1,0 +1,90 @@
+/* What the inventory lacks. Equal notes of several hosts are one line. */
+#include "ctl/commands/cron/cron.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "ctl/client/rest.h"
+#include "ctl/commands/host/host.h"
+#include "ctl/terminal/show.h"
+
+enum { BRIEF_NOTES_MAX = 20000, BRIEF_LINES_MAX = 5, BRIEF_HOSTS_WIDTH = 60 };
+
+static bool is_same(const cJSON *a, const cJSON *b)
+{
+    return member_is(a, "kind", text_of_member(b, "kind")) && member_int(a, "line", 0) == member_int(b, "line", 0) &&
+           strcmp(text_of_member(a, "path"), text_of_member(b, "path")) == 0;
+}
+
+/* Reports the first note with all that equal it, and moves them to `told`. */
+static void tell_first(cJSON *notes, cJSON *told)
+{
+    const cJSON *first = notes->child;
+    struct host_set hosts;
+    struct buffer where;
+    host_set_init(&hosts);
+    buffer_init(&where, OUT_BYTES_MAX);
+    for (cJSON *note = notes->child, *next; note != NULL; note = next) {
+        next = note->next;
+        if (note != first && !is_same(note, first))
+            continue;
+        host_set_add(&hosts, member_string(note, "host"));
+        (void)cJSON_AddItemToArray(told, cJSON_DetachItemViaPointer(notes, note)); /* fails only for NULL */
+    }
+    host_set_append(&hosts, hosts.known.count, BRIEF_HOSTS_WIDTH, &where);
+    if (member_string(first, "path") != NULL)
+        buffer_appendf(&where, ": %s", member_string(first, "path"));
+    if (member_int(first, "line", 0) > 0)
+        buffer_appendf(&where, ":%" PRId64, member_int(first, "line", 0));
+    complain(where.data, "%s", text_of_member(first, "detail"));
+    buffer_deinit(&where);
+    host_set_deinit(&hosts);
+}
+
+static int tell_briefly(cJSON *notes)
+{
+    cJSON *told = cJSON_CreateArray();
+    if (told == NULL)
+        return host_no_memory();
+    for (int i = 0; i < BRIEF_LINES_MAX && notes->child != NULL; i++)
+        tell_first(notes, told);
+    if (notes->child != NULL)
+        complain(NULL, "chronosctl cron list --notes shows further notes");
+    cJSON_Delete(told);
+    return EXIT_CODE_OK;
+}
+
+static int show_all(struct invocation *invocation, const cJSON *answer)
+{
+    static const char *const columns[] = {"HOST", "FILE", "NOTE", NULL};
+    struct table table;
+    const cJSON *note;
+    if (invocation->format == FORMAT_NAME) {
+        host_append_names(invocation, cJSON_GetObjectItemCaseSensitive(answer, "notes"), "host");
+        return EXIT_CODE_OK;
+    }
+    if (invocation->format != FORMAT_TABLE)
+        return invocation_show(invocation, answer);
+    table_init(&table, columns);
+    FOR_EACH_IN(note, answer, "notes") {
+        table_cell(&table, CELL_PLAIN, member_string(note, "host"));
+        cron_place_cell(&table, note);
+        table_cell(&table, CELL_PLAIN, member_string(note, "detail"));
+    }
+    return invocation_table(invocation, &table);
+}
+
+int cron_show_notes(struct invocation *invocation, bool is_brief)
+{
+    struct buffer path;
+    cJSON *answer = NULL;
+    int code = cron_path(invocation, "notes", &path);
+    if (code == EXIT_CODE_OK)
+        code = rest_list(invocation, path.data, "notes", is_brief ? BRIEF_NOTES_MAX : 0, &answer);
+    if (code == EXIT_CODE_OK)
+        code =
+            is_brief ? tell_briefly(cJSON_GetObjectItemCaseSensitive(answer, "notes")) : show_all(invocation, answer);
+    cJSON_Delete(answer);
+    buffer_deinit(&path);
+    return code;
+}

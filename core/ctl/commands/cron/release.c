@@ -1,0 +1,109 @@
+/* cron release. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "ctl/commands/commands.h"
+#include "ctl/commands/cron/cron.h"
+#include "ctl/commands/host/host.h"
+#include "ctl/terminal/show.h"
+
+static bool is_any(const cJSON *group)
+{
+    return group != NULL;
+}
+
+static int64_t count_lines(const cJSON *plan)
+{
+    const cJSON *job, *group;
+    int64_t lines = 0;
+    FOR_EACH_IN(job, plan, "jobs")
+        FOR_EACH_IN(group, job, "groups")
+            lines += member_int(group, "count", 0);
+    return lines;
+}
+
+static void show_preview(struct invocation *invocation, const cJSON *plan)
+{
+    static const char *const columns[] = {"JOB", "HOSTS", "AFTERWARDS", NULL};
+    const int64_t lines = count_lines(plan);
+    const cJSON *job;
+    struct table table;
+    cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s back to cron:", lines,
+             cron_plural(lines, "line goes", "lines go"));
+    cron_table_init(invocation, &table, columns);
+    FOR_EACH_IN(job, plan, "jobs") {
+        table_cell(&table, CELL_PLAIN, member_string(job, "name"));
+        cron_hosts_cell(&table, job, NULL);
+        table_cell(&table, CELL_PLAIN,
+                   member_true(job, "deleted") ? "the job is deleted" : "the job stays on its other hosts");
+    }
+    cron_print_indented(invocation, &table);
+    buffer_append_char(&invocation->out, '\n');
+    cron_say(invocation, CELL_PLAIN, "Cron runs each line as it was written, without later changes of the job.");
+}
+
+static int order(struct invocation *invocation, const cJSON *body, const cJSON *preview)
+{
+    const int count = cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(preview, "jobs"));
+    cJSON *plan = NULL, *jobs = cJSON_CreateArray();
+    const cJSON *job;
+    char question[80];
+    (void)snprintf(question, sizeof question, "Release %d %s?", count, cron_plural(count, "job", "jobs")); /* fits */
+    int code = jobs != NULL ? cron_confirm(invocation, question) : host_no_memory();
+    if (code == EXIT_CODE_OK)
+        code = cron_post(invocation, "/api/v1/cron/release", body, &plan);
+    FOR_EACH_IN(job, plan, "jobs")
+        cron_await(jobs, job, job, is_any);
+    if (code == EXIT_CODE_OK)
+        code = cron_wait(invocation, jobs, false, plan);
+    cJSON_Delete(jobs);
+    cJSON_Delete(plan);
+    return code;
+}
+
+static int run_cron_release(struct invocation *invocation)
+{
+    cJSON *body = NULL, *preview = NULL;
+    int code = cron_body(invocation, "jobs", &body);
+    if (code == EXIT_CODE_OK)
+        code = cron_post(invocation, "/api/v1/cron/release?dry_run=true", body, &preview);
+    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(preview, "jobs");
+    const bool has_jobs = cJSON_GetArraySize(jobs) > 0;
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE && has_jobs)
+        show_preview(invocation, preview);
+    else if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
+        cron_say(invocation, CELL_PLAIN, "There is nothing to release.");
+    if (code == EXIT_CODE_OK && has_jobs && !arguments_switch(&invocation->arguments, "dry-run", false))
+        code = order(invocation, body, preview);
+    else if (code == EXIT_CODE_OK && invocation->format == FORMAT_NAME)
+        host_append_names(invocation, jobs, "name");
+    else if (code == EXIT_CODE_OK && invocation->format != FORMAT_TABLE)
+        code = invocation_show(invocation, preview);
+    cJSON_Delete(preview);
+    cJSON_Delete(body);
+    return code;
+}
+
+static const struct flag cron_release_flags[] = {
+    {"all", 0, FLAG_SWITCH, NULL, "all adopted jobs"},
+    CRON_HOSTS_FLAG,
+    CRON_CHANGE_FLAGS,
+    END_OF_FLAGS,
+};
+
+const struct command command_cron_release = {
+    .group = "cron",
+    .name = "release",
+    .operands = "[JOB...]",
+    .operands_max = ARGUMENTS_MAX,
+    .flags = cron_release_flags,
+    .run = run_cron_release,
+    .summary = "Give adopted jobs back to cron",
+    .details =
+        "It prints a preview, asks, and waits until the hosts have restored their lines; otherwise the exit code\n"
+        "is 1. A job is deleted with its last host. Without a cluster, use chronos agent release --all.\n"
+        "\n"
+        "Examples:\n"
+        "  chronosctl cron release --all\n"
+        "  chronosctl cron release backup-7k2m9q --hosts web-01\n",
+};
