@@ -117,7 +117,7 @@ void agent_refuse(struct hub *hub, struct agent *agent, enum link_refusal_code c
     bool is_routine = code == LINK_REFUSED_ELSEWHERE || code == LINK_REFUSED_SUPERSEDED;
     if (agent->stage == AGENT_GONE)
         return;
-    if (!is_routine && hub_may_log(hub))
+    if (!is_routine && hub_may_log(hub, &hub->refusal_logged_ms))
         LOG_WARN("agent refused; for 10s, further ones are only counted", LOG_STRING("name", agent->identity.name),
                  LOG_STRING("from", agent->channel->arrival.peer), LOG_STRING("reason", text));
     hub->stats.refusals[code]++;

@@ -58,11 +58,11 @@ bool hub_may_spend(const struct hub *hub, int64_t *spent_until_ms, int64_t burst
     return true;
 }
 
-bool hub_may_log(struct hub *hub)
+bool hub_may_log(const struct hub *hub, int64_t *logged_ms)
 {
-    if (hub->logged_ms != 0 && hub->now_ms - hub->logged_ms < LOG_EVERY_MS)
+    if (*logged_ms != 0 && hub->now_ms - *logged_ms < LOG_EVERY_MS)
         return false;
-    hub->logged_ms = hub->now_ms;
+    *logged_ms = hub->now_ms;
     return true;
 }
 

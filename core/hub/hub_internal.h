@@ -202,7 +202,7 @@ struct hub {
     uint32_t welcome_version;
 
     struct hub_stats stats;
-    int64_t logged_ms; /* see hub_may_log */
+    int64_t refusal_logged_ms, inventory_logged_ms; /* see hub_may_log */
 };
 
 /* hub.c */
@@ -212,7 +212,7 @@ uint64_t hub_session(const struct hub *hub); /* 0: not announced */
 enum link_refusal_code hub_obstacle(struct hub *hub, int64_t leaderless_ms, const char **ret_text);
 /* A token bucket: allows `burst` events, then one in `every_ms`. Counts the event. */
 bool hub_may_spend(const struct hub *hub, int64_t *spent_until_ms, int64_t burst, int64_t every_ms);
-bool hub_may_log(struct hub *hub); /* a line that an agent causes; counts it */
+bool hub_may_log(const struct hub *hub, int64_t *logged_ms); /* a line that an agent causes; counts it */
 
 /* agents.c */
 void agent_received(void *hub, struct channel *channel, const struct link_message *message);

@@ -203,7 +203,7 @@ static void read_items(struct hub *hub, struct transfer *transfer)
             return;
     }
     if (transfer->reader.failed) {
-        if (hub_may_log(hub))
+        if (hub_may_log(hub, &hub->inventory_logged_ms))
             LOG_WARN("the inventory of a host is not valid, and is ignored",
                      LOG_STRING("name", transfer->agent->identity.name));
         end(hub, transfer, true);
