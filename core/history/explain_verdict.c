@@ -14,7 +14,7 @@
 
 enum { VERDICT_TEXT_MAX = 64 << 20 };
 
-enum { SERIAL_SIZE = 8, RANGE_KEY_SIZE = 16, WHEN_SIZE = 32, PAUSE_REASON_SIZE = 1024 + 1 };
+enum { SERIAL_SIZE = 8, RANGE_KEY_SIZE = 16, PAUSE_REASON_SIZE = 1024 + 1 };
 
 #define X(symbol, text) text,
 static const char *const result_names[] = {EXPLAIN_TABLE(X)};
@@ -33,15 +33,14 @@ const char *not_due_name(enum not_due reason)
 
 /* --- texts --- */
 
-/* "2026-12-24 09:00" on the job's clock. */
-static const char *when(const struct explain_context *e, int64_t ms, char out[WHEN_SIZE])
+const char *verdict_when(const struct explain_context *e, int64_t ms, char out[VERDICT_WHEN_SIZE])
 {
     char text[TIME_TEXT_SIZE];
     int64_t second = ms / 1000 - (ms % 1000 < 0);
     time_format_local(ms, zone_offset(e->zone, second), text);
     text[10] = ' ';
     text[second % 60 == 0 ? 16 : 19] = '\0';
-    memcpy(out, text, sizeof text < WHEN_SIZE ? sizeof text : WHEN_SIZE);
+    memcpy(out, text, sizeof text < VERDICT_WHEN_SIZE ? sizeof text : VERDICT_WHEN_SIZE);
     return out;
 }
 
@@ -61,7 +60,7 @@ void verdict_judge(struct verdict *verdict, enum explain_result result, const ch
     verdict->reason = reason;
 }
 
-static void judge_reason(struct verdict *verdict, enum explain_result result, enum reason reason)
+void verdict_judge_reason(struct verdict *verdict, enum explain_result result, enum reason reason)
 {
     verdict_judge(verdict, result, reason != REASON_NONE ? reason_name(reason) : NULL);
     if (reason != REASON_NONE)
@@ -71,10 +70,10 @@ static void judge_reason(struct verdict *verdict, enum explain_result result, en
 /* `restore` NULL: it is too long ago. */
 static void say_restore(const struct explain_context *e, const struct past_restore *restore, struct verdict *verdict)
 {
-    char taken[WHEN_SIZE], restored[WHEN_SIZE];
+    char taken[VERDICT_WHEN_SIZE], restored[VERDICT_WHEN_SIZE];
     if (restore != NULL)
-        verdict_say(verdict, "The snapshot was taken at %s and restored at %s.", when(e, restore->snapshot_ms, taken),
-                    when(e, restore->restored_ms, restored));
+        verdict_say(verdict, "The snapshot was taken at %s and restored at %s.",
+                    verdict_when(e, restore->snapshot_ms, taken), verdict_when(e, restore->restored_ms, restored));
     verdict_say(verdict, "Check whether the old cluster ran the job before you run it again.");
 }
 
@@ -175,15 +174,19 @@ static enum status explain_host(struct explain_context *e, const struct found_ru
     if (status != STATUS_OK)
         return status;
     const unsigned result = host_run_status(&own);
+    if (own.reason == REASON_NOT_REPORTED) {
+        verdict_judge(verdict, result == RUN_PENDING ? EXPLAIN_WAITING : EXPLAIN_UNKNOWN, reason_name(own.reason));
+        return explain_report(e, own.host, run->scheduled_ms, verdict);
+    }
     const bool has_run = result != RUN_SKIPPED && (result != RUN_CANCELLED || own.started_ms != 0);
     verdict_say(verdict, "On %s the run has the status %s%s%s.", e->host, host_status_name(result),
                 own.error[0] != '\0' ? ": " : "", own.error);
-    judge_reason(verdict,
-                 result == RUN_PENDING           ? EXPLAIN_WAITING
-                 : result == HOST_STATUS_UNKNOWN ? EXPLAIN_UNKNOWN
-                 : has_run                       ? EXPLAIN_RAN
-                                                 : EXPLAIN_SKIPPED,
-                 own.reason);
+    verdict_judge_reason(verdict,
+                         result == RUN_PENDING           ? EXPLAIN_WAITING
+                         : result == HOST_STATUS_UNKNOWN ? EXPLAIN_UNKNOWN
+                         : has_run                       ? EXPLAIN_RAN
+                                                         : EXPLAIN_SKIPPED,
+                         own.reason);
     return STATUS_OK;
 }
 
@@ -202,14 +205,14 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
     enum reason reason = reason_parse(text_of(execution, "reason"));
     bool has_started = text_of(execution, "started_at") != NULL;
     if (run->status == RUN_PENDING) {
-        judge_reason(verdict, EXPLAIN_WAITING, reason);
+        verdict_judge_reason(verdict, EXPLAIN_WAITING, reason);
         if (reason == REASON_NONE)
             verdict_say(verdict, "The run waits for its %s to start it.",
                         e->timetable.spec.rules.hosts.size > 0 ? "host" : "node");
         if (reason == REASON_NO_NODE)
             quarantine_explain_executor(e->timetable.view, e->timetable.spec.executor, &verdict->detail);
     } else if (run->status == RUN_SKIPPED || !has_started) {
-        judge_reason(verdict, EXPLAIN_SKIPPED, reason);
+        verdict_judge_reason(verdict, EXPLAIN_SKIPPED, reason);
         const char *error = text_of(execution, "error");
         if (reason == REASON_PARENT && error != NULL)
             verdict_say(verdict, "It was skipped, because %s.", error);
@@ -217,7 +220,7 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
         verdict_judge(verdict, EXPLAIN_RAN, NULL);
         say_end(verdict, run, execution);
         if (reason != REASON_NONE)
-            judge_reason(verdict, EXPLAIN_RAN, reason);
+            verdict_judge_reason(verdict, EXPLAIN_RAN, reason);
     }
     say_hosts(verdict, cJSON_GetObjectItemCaseSensitive(execution, "hosts"));
     if (reason == REASON_RESTORED)
@@ -225,7 +228,7 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
     if (reason_is_team(reason))
         status = say_team(e, reason, verdict);
     cJSON_Delete(execution);
-    return status;
+    return status != STATUS_OK ? status : explain_unreported(e, run, verdict);
 }
 
 enum status explain_run(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
@@ -367,7 +370,7 @@ static enum status judge_dropped(struct explain_context *e, struct era *era, int
                                  const struct dropped_range *range, struct verdict *verdict)
 {
     enum reason ignored;
-    judge_reason(verdict, EXPLAIN_DROPPED, range->reason);
+    verdict_judge_reason(verdict, EXPLAIN_DROPPED, range->reason);
     if (range->reason == REASON_RESTORED)
         return say_restore_of_slot(e, slot_ms, range, verdict);
     bool is_filtered = range->reason == REASON_PAUSED || range->reason == REASON_CALENDAR;
@@ -380,7 +383,7 @@ static enum status judge_future(struct explain_context *e, struct era *era, int6
     enum reason reason;
     buffer_init(&filter.detail, EXPLAIN_DETAIL_MAX);
     enum status status = say_filter(e, era, slot_ms, &reason, &filter);
-    judge_reason(verdict, EXPLAIN_FUTURE, reason);
+    verdict_judge_reason(verdict, EXPLAIN_FUTURE, reason);
     if (reason == REASON_NONE)
         verdict_say(verdict, "The job is due then.");
     else if (filter.detail.size > 0)
@@ -398,19 +401,19 @@ static void say_who(struct verdict *verdict, const struct explain_context *e, co
         [DISABLED_MAX_RUNS] = "The job has had as many runs as max_runs allows",
         [DISABLED_FAILURES] = "Too many runs in a row failed (disable_on_failure)",
         [DISABLED_QUARANTINED] = "Runs of the job crashed its executor"};
-    char text[WHEN_SIZE];
+    char text[VERDICT_WHEN_SIZE];
     if (era->disabled_reason == DISABLED_QUARANTINED) {
         verdict_say(verdict, "%s; it was quarantined at %s.", causes[era->disabled_reason],
-                    when(e, era->disabled_ms, text));
+                    verdict_when(e, era->disabled_ms, text));
         quarantine_explain_job(e->timetable.view, e->timetable.job.serial, &verdict->detail);
     } else if (causes[era->disabled_reason] != NULL)
         verdict_say(verdict, "%s; the job disabled itself at %s.", causes[era->disabled_reason],
-                    when(e, era->disabled_ms, text));
+                    verdict_when(e, era->disabled_ms, text));
     else if (era->disabled_reason == DISABLED_NONE)
-        verdict_say(verdict, "The job was disabled since %s at the latest.", when(e, era->from_ms, text));
+        verdict_say(verdict, "The job was disabled since %s at the latest.", verdict_when(e, era->from_ms, text));
     else
         verdict_say(verdict, "%s disabled the job at %s.", era->updated_by[0] != '\0' ? era->updated_by : "Somebody",
-                    when(e, era->disabled_ms != 0 ? era->disabled_ms : era->from_ms, text));
+                    verdict_when(e, era->disabled_ms != 0 ? era->disabled_ms : era->from_ms, text));
 }
 
 static void say_schedule(struct verdict *verdict, const struct era *era, int64_t at_ms)
@@ -439,11 +442,11 @@ static bool is_disabled(const struct era *era, int64_t at_ms)
 /* False: none of these is the reason, and `era` is compiled. */
 static bool say_absence(struct explain_context *e, struct era *era, int64_t at_ms, struct verdict *verdict)
 {
-    char text[WHEN_SIZE];
+    char text[VERDICT_WHEN_SIZE];
     struct error problem;
     if (at_ms < e->timetable.job.created_ms) {
         verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_NOT_CREATED));
-        verdict_say(verdict, "The job was created at %s.", when(e, e->timetable.job.created_ms, text));
+        verdict_say(verdict, "The job was created at %s.", verdict_when(e, e->timetable.job.created_ms, text));
     } else if (era == NULL) {
         verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
         verdict_say(verdict, "The version of the job that was in force then is no longer stored.");
@@ -455,10 +458,10 @@ static bool say_absence(struct explain_context *e, struct era *era, int64_t at_m
         verdict_say(verdict, "This node cannot read the schedule: %s.", problem.message);
     } else if (era->start_ms > 0 && at_ms < era->start_ms) {
         verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_START_AT));
-        verdict_say(verdict, "The job starts at %s (start_at).", when(e, era->start_ms, text));
+        verdict_say(verdict, "The job starts at %s (start_at).", verdict_when(e, era->start_ms, text));
     } else if (era->end_ms > 0 && at_ms >= era->end_ms) {
         verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_END_AT));
-        verdict_say(verdict, "The job ended at %s (end_at).", when(e, era->end_ms, text));
+        verdict_say(verdict, "The job ended at %s (end_at).", verdict_when(e, era->end_ms, text));
     } else if (cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(era->document, "ping"), "every")) {
         verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_SCHEDULE));
         verdict_say(verdict,
@@ -493,7 +496,7 @@ enum status explain_left_out(struct explain_context *e, int64_t at_ms, struct ve
     const char *name = era_calendars_refuse(&calendars, at_ms);
     *ret = name != NULL;
     if (*ret) {
-        judge_reason(verdict, at_ms > e->now_ms ? EXPLAIN_FUTURE : EXPLAIN_DROPPED, REASON_CALENDAR);
+        verdict_judge_reason(verdict, at_ms > e->now_ms ? EXPLAIN_FUTURE : EXPLAIN_DROPPED, REASON_CALENDAR);
         verdict_say(verdict, "Calendar: \"%s\".", name);
     }
     era_calendars_close(&calendars);
@@ -506,6 +509,9 @@ enum status explain_slot(struct explain_context *e, int64_t slot_ms, struct verd
     struct dropped_range range;
     enum status status = find_range(e, slot_ms, &range);
     if (status != STATUS_OK)
+        return status;
+    status = slot_ms <= e->now_ms ? explain_reports(e, slot_ms, range.count > 0, verdict) : STATUS_NOT_FOUND;
+    if (status != STATUS_NOT_FOUND)
         return status;
     if (range.count > 0)
         return judge_dropped(e, era, slot_ms, &range, verdict);
@@ -524,10 +530,10 @@ enum status explain_slot(struct explain_context *e, int64_t slot_ms, struct verd
 
 void explain_gap(struct explain_context *e, int64_t gap_end_ms, struct verdict *verdict)
 {
-    char text[WHEN_SIZE];
+    char text[VERDICT_WHEN_SIZE];
     int64_t next_ms;
     bool is_due_then = timetable_after(&e->timetable, gap_end_ms - 1, &next_ms) && next_ms == gap_end_ms;
     verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_CLOCK_CHANGE));
-    verdict_say(verdict, "The clock skipped this time: it jumped forward at %s%s.", when(e, gap_end_ms, text),
+    verdict_say(verdict, "The clock skipped this time: it jumped forward at %s%s.", verdict_when(e, gap_end_ms, text),
                 is_due_then ? ", when the job is due instead" : "");
 }

@@ -43,6 +43,10 @@ struct verdict {
 };
 
 void verdict_judge(struct verdict *verdict, enum explain_result result, const char *reason);
+void verdict_judge_reason(struct verdict *verdict, enum explain_result result, enum reason reason); /* and says it */
+enum { VERDICT_WHEN_SIZE = 32 };
+/* "2026-12-24 09:00" on the job's clock. Returns `out`. */
+const char *verdict_when(const struct explain_context *e, int64_t ms, char out[VERDICT_WHEN_SIZE]);
 void verdict_say(struct verdict *verdict, const char *format, ...)
     __attribute__((format(printf, 2, 3))); /* a sentence */
 
@@ -57,6 +61,14 @@ must_use enum status explain_left_out(struct explain_context *e, int64_t at_ms, 
 must_use enum status explain_run(struct explain_context *e, const struct found_run *run, struct verdict *verdict);
 /* The job was due, and has no run for that time. */
 must_use enum status explain_slot(struct explain_context *e, int64_t slot_ms, struct verdict *verdict);
+/* From the ledgers of the hosts that had that due time. NOT_FOUND: none had it; with `is_dropped`: none ran it. */
+must_use enum status explain_reports(struct explain_context *e, int64_t due_ms, bool is_dropped,
+                                     struct verdict *verdict);
+/* What this host has reported; if nothing, it only says why. */
+must_use enum status explain_report(struct explain_context *e, uint32_t host, int64_t due_ms, struct verdict *verdict);
+/* Adds to the verdict of a run why its first host without a report has none. */
+must_use enum status explain_unreported(struct explain_context *e, const struct found_run *run,
+                                        struct verdict *verdict);
 void explain_no_slot(struct explain_context *e, int64_t at_ms, struct verdict *verdict);
 /* A local time that the clock skipped: it jumped forward at gap_end_ms. */
 void explain_gap(struct explain_context *e, int64_t gap_end_ms, struct verdict *verdict);

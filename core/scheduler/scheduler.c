@@ -670,6 +670,7 @@ void scheduler_free(struct scheduler *s)
 void scheduler_lead(struct scheduler *s, bool leading)
 {
     s->leading = leading;
+    s->led_since_ms = 0;
     s->nodes_version++; /* placement `leader` has another node */
     s->walk.job = NULL;
     s->sweep_in_flight = false;

@@ -353,6 +353,7 @@ struct scheduler {
     struct rules *notifiers;
     int64_t events_ms; /* when the oldest message is due; INT64_MAX: none waits */
     struct heap warnings, silences;
+    int64_t led_since_ms; /* a stamp: its first turn as leader; 0: that is still to come */
     /* outage.c */
     uint32_t awaited; /* runs that wait for a ping */
     bool must_extend; /* some may wait for less than their extended_ms */

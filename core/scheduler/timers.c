@@ -4,6 +4,8 @@
 
 #include "scheduler/scheduler_internal.h"
 
+enum { BACKLOG_WAIT_MS = 10 * 60 * 1000 };
+
 void warning_watch(struct scheduler *s, struct ruled_run *ruled)
 {
     const struct run *run = ruled->run;
@@ -157,7 +159,10 @@ static int64_t silent_at(struct scheduler *s, const struct rules *rules, int64_t
     if (s->pauses != NULL && job_is_paused(s, rules->job->serial, now_ms, &until_ms))
         return INT64_MAX;
     int64_t paused_ms = s->pauses != NULL ? job_paused_ms(s, rules->job->serial, since_ms, now_ms) : 0;
-    return rules->since_ms + rules->given.max_silence_ms + paused_ms;
+    const int64_t due_ms = rules->since_ms + rules->given.max_silence_ms + paused_ms;
+    /* The cluster may have been away while the hosts did the work, so they get time to report. */
+    const bool waits = rules->given.is_autonomous && rules->since_ms < s->led_since_ms;
+    return waits && due_ms < s->led_since_ms + BACKLOG_WAIT_MS ? s->led_since_ms + BACKLOG_WAIT_MS : due_ms;
 }
 
 static void note_silences(struct scheduler *s, struct noting *noting, int64_t now_ms)
@@ -184,6 +189,8 @@ static void note_silences(struct scheduler *s, struct noting *noting, int64_t no
 
 void notes_propose(struct scheduler *s, int64_t now_ms)
 {
+    if (s->led_since_ms == 0)
+        s->led_since_ms = now_ms + s->now.stamp_ahead_ms;
     silences_follow_pauses(s);
     if (heap_peek(&s->warnings) == NULL && heap_peek(&s->silences) == NULL)
         return; /* usual, and the list below is large */

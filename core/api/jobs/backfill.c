@@ -36,7 +36,7 @@ struct filling {
     struct zone_loader zones;
     struct scope scope; /* of the caller */
     int64_t from_ms, to_ms, parallel, most_active;
-    bool with_done, no_dependents;
+    bool with_done, no_dependents, is_on_hosts;
     bool is_preview, is_proposed;
     struct idempotency key;
     bool has_key;
@@ -229,6 +229,7 @@ static enum status find_slots(struct filling *filling, struct state_view *view, 
         return status;
     struct era *newest = &timetable.eras[timetable.era_count - 1];
     filling->job_id = timetable.spec.id;
+    filling->is_on_hosts = timetable.spec.rules.hosts.size > 0;
     filling->most_active = timetable.spec.max_concurrent;
     if (timetable.spec.rules.ping_grace_ms > 0)
         status = error_set(err, STATUS_CONFLICT, "the job runs elsewhere, so Chronos cannot run it again");
@@ -322,6 +323,7 @@ static struct backfill_row row_of(const struct filling *filling)
                                  .total = filling->total,
                                  .cursor_ms = filling->from_ms - 1,
                                  .no_dependents = filling->no_dependents,
+                                 .with_done = filling->with_done && filling->is_on_hosts,
                                  .most_active = filling->most_active,
                                  .left_out = buffer_bytes(&filling->left_out)};
 }

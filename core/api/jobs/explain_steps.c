@@ -70,6 +70,7 @@ struct finding {
     char job[JOB_NAME_TEXT_SIZE];
     enum run_status status; /* PENDING: it had no run */
     enum link_on on;
+    bool is_autonomous;
     struct verdict verdict; /* of the parent, if it had no run */
 };
 
@@ -100,6 +101,7 @@ static enum status look_at_parent(struct explain_context *parent, int64_t at_ms,
     int64_t slot_ms;
     bool is_step = false;
     memcpy(ret->job, parent->timetable.spec.name, sizeof ret->job);
+    ret->is_autonomous = parent->timetable.spec.rules.is_autonomous != 0;
     enum status status = found_runs_read(parent, &runs);
     const struct found_run *run = status == STATUS_OK ? found_runs_best(&runs, at_ms, &ignored) : NULL;
     bool is_slot = timetable_after(&parent->timetable, at_ms - 1, &slot_ms) && slot_ms == at_ms;
@@ -162,6 +164,8 @@ static void say_ended(const struct explain_context *e, const struct finding *f, 
     }
     verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
     verdict_say(verdict, "The run of %s started no dependents, or retention has deleted the run of this job.", f->job);
+    if (f->is_autonomous)
+        verdict_say(verdict, "A result that a host reports later than catchup_window starts none.");
 }
 
 static void say_lead(const struct explain_context *e, const struct finding *f, struct verdict *verdict)

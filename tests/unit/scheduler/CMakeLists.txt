@@ -19,13 +19,13 @@ chronos_unit_test(scheduler_pauses SOURCES test_pauses.c ../state/fixture.c USES
 target_compile_definitions(test_scheduler_pauses PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
 add_dependencies(test_scheduler_pauses storage_lmdb storage_sqlite)
 
-add_library(chronos_scheduler_fleet STATIC EXCLUDE_FROM_ALL fleet.c host_cases.c copy_cases.c ../state/fixture.c)
+add_library(chronos_scheduler_fleet STATIC EXCLUDE_FROM_ALL fleet.c host_cases.c report_cases.c copy_cases.c ../state/fixture.c)
 target_compile_definitions(chronos_scheduler_fleet PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
 target_compile_options(chronos_scheduler_fleet PRIVATE -O0 -g1 -Wno-cpp) # as the tests themselves
 target_link_libraries(chronos_scheduler_fleet PRIVATE chronos_flags
   PUBLIC chronos_scheduler chronos_state_check PkgConfig::CMOCKA)
 
-foreach(test hosts host_health host_features host_limits host_histories copies copy_histories)
+foreach(test hosts reports backlogs host_health host_features host_limits host_histories copies copy_histories)
   chronos_unit_test(scheduler_${test} SOURCES test_${test}.c USES chronos_scheduler_fleet)
   add_dependencies(test_scheduler_${test} storage_lmdb storage_sqlite)
 endforeach()

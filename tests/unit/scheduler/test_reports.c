@@ -1,0 +1,247 @@
+/* Rounds of autonomous jobs: how long they wait, and what single reports and ranges do to them. */
+#include "report_cases.h"
+
+static void a_report_and_the_leader_make_one_run(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("*", true));
+    scene_pass(&s, due_of(&s, 1) - SECOND - s.w->f->now_ms);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_STARTED, 2, 1, RUN_PENDING)), STATUS_OK); /* its clock is ahead */
+    pass_to(&s, 1);
+    const struct id run = run_of(&s, 1);
+    assert_int_equal(id_time_ms(&run), due_of(&s, 1));
+    assert_int_equal(marks_of(s.w->f, s.serial).active, 1);
+    assert_int_equal(hosts_of(s.w, &run, "running"), 1);
+    assert_int_equal(host_run_of(s.w, &run, 1).reason, REASON_NOT_REPORTED);
+    succeed(&s, 1, 6, 1);
+    assert_round(&s, 1, RUN_SUCCESS, "");
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_ENDED, 1, 1, RUN_SUCCESS)), STATUS_STALE);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_STARTED, 1, 1, RUN_PENDING)), STATUS_STALE);
+    assert_int_equal(tell(&s, range_of(&s, 1, 1, 1, RUN_SUCCESS)), STATUS_STALE);
+    assert_int_equal(s.w->sent_count, 0);
+    assert_heard(&s, 0, 0, 0);
+}
+
+static void retries_count_once_and_failures_disable_the_job(void **state)
+{
+    struct job_spec spec = hourly_job("web-1", false);
+    spec.rules.disable_on_failure = 2;
+    struct scene s = scene_begin(*state, spec);
+    for (uint32_t number = 1; number <= 2; number++) {
+        struct due_report last = attempt_of(&s, DUE_ENDED, 1, number, RUN_FAILED);
+        const struct id run = run_of(&s, number);
+        last.report.attempt = 2;
+        pass_to(&s, number);
+        assert_int_equal(tell(&s, attempt_of(&s, DUE_RETRIES, 1, number, RUN_FAILED)), STATUS_OK);
+        assert_int_equal(tell(&s, attempt_of(&s, DUE_RETRIES, 1, number, RUN_FAILED)), STATUS_STALE);
+        assert_member(s.w, &run, "reason", "retry");
+        assert_true(spec_of(s.w->f, s.serial).enabled);
+        assert_int_equal(tell(&s, last), STATUS_OK);
+        assert_round(&s, number, RUN_FAILED, "");
+        assert_member(s.w, &run, "output", "out");
+        assert_int_equal(marks_of(s.w->f, s.serial).failures, number);
+    }
+    assert_false(spec_of(s.w->f, s.serial).enabled);
+}
+
+static void a_host_without_a_report_has_missed_the_run_until_it_reports(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("web-1", false));
+    pass_to(&s, 1);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_STARTED, 1, 1, RUN_PENDING)), STATUS_OK);
+    pass_to(&s, 2);
+    assert_int_equal(tell(&s, range_of(&s, 1, 2, 2, RUN_SKIPPED)), STATUS_OK);
+    assert_round(&s, 2, RUN_SKIPPED, "overlap");
+    scene_pass(&s, 30 * MINUTE);
+    assert_round(&s, 1, RUN_PENDING, ""); /* it has started, so it has no limit */
+    set_presence(s.w, 1, PRESENCE_LOST);
+    pass_to(&s, 4);
+    scene_pass(&s, MINUTE);
+    assert_round(&s, 1, RUN_SKIPPED, "not_reported");
+    assert_round(&s, 3, RUN_SKIPPED, "not_reported");
+    assert_int_equal(troubles_of(s.w, s.serial), TROUBLE_MISSED);
+    set_presence(s.w, 1, PRESENCE_UP);
+    succeed(&s, 1, 1, 1);
+    assert_round(&s, 1, RUN_SUCCESS, "");
+    assert_int_equal(troubles_of(s.w, s.serial), TROUBLE_MISSED);
+    assert_int_equal(tell(&s, range_of(&s, 1, 3, 3, RUN_SKIPPED)), STATUS_OK);
+    assert_round(&s, 3, RUN_SKIPPED, "overlap");
+    assert_int_equal(troubles_of(s.w, s.serial), 0);
+    assert_int_equal(s.failed, 0);
+}
+
+static void a_silent_host_that_is_up_is_missed_after_an_hour(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("*", true));
+    pass_to(&s, 1);
+    succeed(&s, 2, 6, 1);
+    scene_pass(&s, HOUR - SECOND);
+    assert_round(&s, 1, RUN_PENDING, "");
+    scene_pass(&s, SECOND);
+    assert_round(&s, 1, RUN_SUCCESS, "not_reported");
+    assert_int_equal(troubles_of(s.w, s.serial), TROUBLE_MISSED);
+}
+
+static void a_cancel_reaches_the_hosts_that_run(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("*", true));
+    const struct id run = run_of(&s, 1);
+    pass_to(&s, 1);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_STARTED, 1, 1, RUN_PENDING)), STATUS_OK);
+    world_cancel(s.w, &run);
+    assert_true(world_turn(s.w));
+    assert_int_equal(count_changes(s.w->f, CHANGE_HOST_RUN), 6);
+    assert_int_equal(host_run_of(s.w, &run, 1).cancel, REASON_USER);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_ENDED, 1, 1, RUN_CANCELLED)), STATUS_OK);
+    assert_round(&s, 1, RUN_CANCELLED, "user");
+    succeed(&s, 2, 2, 1); /* it had not heard of it */
+    assert_int_equal(hosts_of(s.w, &run, "success"), 1);
+}
+
+static void impossible_reports_change_nothing(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("web-1", false));
+    struct due_report items[] = {attempt_of(&s, DUE_ENDED, 2, 1, RUN_FAILED),
+                                 attempt_of(&s, DUE_ENDED, 1, 4, RUN_FAILED),
+                                 attempt_of(&s, DUE_ENDED, 1, 1, RUN_FAILED), range_of(&s, 1, 2, 1, RUN_FAILED),
+                                 attempt_of(&s, DUE_ENDED, 1, 1, RUN_RUNNING)};
+    items[2].job.bytes[9]++;
+    pass_to(&s, 1);
+    const struct apply_result result = send_reports(&s, items, 5);
+    assert_int_equal(result.status, STATUS_STALE);
+    assert_int_equal(result.stale_count, 3); /* the encoder has left out two */
+    assert_round(&s, 1, RUN_PENDING, "");
+    assert_int_equal(ledger_of(&s, 1).count + ledger_of(&s, 2).count, 0);
+}
+
+static void a_deleted_job_leaves_no_rows_and_its_run_ends(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("*", true));
+    struct buffer command = command_buffer();
+    pass_to(&s, 1);
+    succeed(&s, 2, 3, 1);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_STARTED, 1, 1, RUN_PENDING)), STATUS_OK);
+    job_delete_encode(&(struct job_delete){.id = s.job}, &command);
+    assert_int_equal(world_apply(s.w, &command).status, STATUS_OK);
+    scene_pass(&s, 0);
+    succeed(&s, 1, 1, 1);
+    assert_round(&s, 1, RUN_CANCELLED, "job_deleted");
+    assert_int_equal(ledger_of(&s, 2).count, 0);
+    assert_int_equal(census_of(s.w).open_runs, 0);
+}
+
+static void after_a_handover_an_awaited_host_gets_its_run(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("*", true));
+    struct job_spec spec = s.w->jobs[s.serial];
+    for (uint32_t host = 1; host <= 6; host++)
+        assert_int_equal(confirm(s.w, (struct copy_confirmation){.job = s.job,
+                                                                 .host = host,
+                                                                 .stage = COPY_ACTIVE,
+                                                                 .held = {1, job_of(s.w, &s.job).updated_ms, 1}}),
+                         STATUS_OK);
+    spec.rules.is_autonomous = 0;
+    assert_int_equal(put_spec(s.w, spec), STATUS_OK);
+    pass_to(&s, 1);
+    assert_int_equal(s.w->sent_count, 0);
+    for (uint32_t host = 1; host <= 6; host++) /* the first host has decided that time */
+        assert_int_equal(
+            confirm(s.w,
+                    (struct copy_confirmation){
+                        .job = s.job, .host = host, .stage = COPY_DROPPED, .last_due_ms = due_of(&s, 1) - (host > 1)}),
+            STATUS_OK);
+    scene_pass(&s, 0);
+    assert_int_equal(s.w->sent_count, 5);
+    world_finish_all(s.w, RUN_SUCCESS);
+    succeed(&s, 1, 1, 1);
+    assert_round(&s, 1, RUN_SUCCESS, "");
+}
+
+static void a_backfill_leaves_out_reported_successes(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("*", true));
+    outage_to(&s, 3, MINUTE);
+    for (uint32_t host = 1; host <= 6; host++)
+        assert_int_equal(tell(&s, range_of(&s, host, 1, 3, host == 4 ? RUN_SKIPPED : RUN_SUCCESS)), STATUS_OK);
+    for (int with_done = 0; with_done < 2; with_done++) {
+        struct buffer command = command_buffer();
+        backfill_encode(&(struct backfill){.step = BACKFILL_BEGIN,
+                                           .job = s.job,
+                                           .id = fixture_id(s.w->f),
+                                           .row = {.from_ms = due_of(&s, 1),
+                                                   .to_ms = due_of(&s, 1),
+                                                   .parallel = 1,
+                                                   .total = 1,
+                                                   .cursor_ms = due_of(&s, 1) - 1,
+                                                   .with_done = with_done}},
+                        &command);
+        assert_int_equal(world_apply(s.w, &command).status, STATUS_OK);
+        scene_pass(&s, SECOND);
+        assert_int_equal(s.w->sent_count, with_done ? 6 : 1);
+        assert_int_equal(s.w->sent[0].host, with_done ? 1 : 4);
+        world_finish_all(s.w, RUN_SUCCESS);
+    }
+}
+
+static uint64_t add_dependent(struct scene *s, int64_t window_ms)
+{
+    struct buffer command = command_buffer();
+    struct job_spec spec = host_job("next", "web-2", false);
+    uint8_t parent[sizeof s->job.bytes + 1] = {[sizeof s->job.bytes] = LINK_ON_SUCCESS};
+    memcpy(parent, s->job.bytes, sizeof s->job.bytes);
+    spec.id = fixture_id(s->w->f);
+    spec.serial = s->serial + 1;
+    spec.catchup_window_ms = window_ms;
+    spec.rules.depends_count = 1;
+    s->w->jobs[spec.serial] = spec;
+    job_put_encode(&(struct job_put){.id = spec.id, .spec = spec, .document = {"{\"name\":\"x\"}", 12}}, &command);
+    command_add_field(&command, COMMAND_FIELD_DEPENDS, (struct bytes){parent, sizeof parent});
+    assert_int_equal(world_apply(s->w, &command).status, STATUS_OK);
+    return spec.serial;
+}
+
+static uint32_t run_dependents(struct scene *s)
+{
+    uint32_t count = 0;
+    for (scene_pass(s, 0); s->w->sent_count > 0; scene_pass(s, 0), count++)
+        end_on(s->w, 2, RUN_SUCCESS);
+    return count;
+}
+
+static void late_results_start_dependents_within_their_window(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("web-1", false));
+    const uint64_t next = add_dependent(&s, 3 * HOUR);
+    struct due_report items[8];
+    outage_to(&s, 6, MINUTE);
+    (void)send_reports(&s, items, backlog_of(&s, 1, 1, "ssssss", 6, items));
+    assert_int_equal(run_dependents(&s), 3);
+    assert_int_equal(troubles_of(s.w, next), 0);
+    set_presence(s.w, 1, PRESENCE_LOST);
+    pass_to(&s, 12);
+    scene_pass(&s, MINUTE);
+    assert_int_equal(troubles_of(s.w, next), TROUBLE_BLOCKED);
+    set_presence(s.w, 1, PRESENCE_UP);
+    const uint32_t count = backlog_of(&s, 1, 7, "ssssss", 2, items);
+    (void)send_reports(&s, items, count);
+    assert_int_equal(run_dependents(&s), 3);
+    assert_int_equal(troubles_of(s.w, next), 0);
+    assert_int_equal(send_reports(&s, items, count).status, STATUS_STALE);
+    assert_int_equal(run_dependents(&s), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(a_report_and_the_leader_make_one_run),
+        CASE(retries_count_once_and_failures_disable_the_job),
+        CASE(a_host_without_a_report_has_missed_the_run_until_it_reports),
+        CASE(a_silent_host_that_is_up_is_missed_after_an_hour),
+        CASE(a_cancel_reaches_the_hosts_that_run),
+        CASE(impossible_reports_change_nothing),
+        CASE(a_deleted_job_leaves_no_rows_and_its_run_ends),
+        CASE(after_a_handover_an_awaited_host_gets_its_run),
+        CASE(a_backfill_leaves_out_reported_successes),
+        CASE(late_results_start_dependents_within_their_window),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
