@@ -164,7 +164,7 @@ static enum host_fit fit_of(struct scheduler *s, const struct rules *rules, cons
     for (const char *tag = NULL; (tag = texts_next(rules->host_tags, tag)) != NULL;)
         if (!texts_have(host->tags, tag))
             return FITS_NOT;
-    if (host->through != NULL)
+    if (host->through != NULL || rules->given.is_autonomous) /* a lost host goes on with such a job */
         return FITS;
     const int64_t held_ms = host->since_ms + scheduler_wait_ms(s, HOLD_AFTER_MS);
     if (is_held || held_ms <= s->wall_ms)

@@ -97,6 +97,24 @@ static void a_cancel_reaches_the_hosts_that_run(void **state)
     assert_int_equal(hosts_of(s.w, &run, "success"), 1);
 }
 
+static void a_boot_and_an_outdated_schedule_concern_only_their_host(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("*", true));
+    struct job_spec spec = s.w->jobs[s.serial];
+    spec.schedules[0] = "@manually";
+    assert_int_equal(put_spec(s.w, spec), STATUS_OK);
+    for (uint32_t number = 1; number <= 2; number++) {
+        struct due_report item = attempt_of(&s, DUE_ENDED, 2, number, RUN_SUCCESS);
+        item.job_version = number == 1 ? 1 : 3;
+        pass_to(&s, number);
+        assert_int_equal(tell(&s, item), STATUS_OK);
+        assert_round(&s, number, RUN_SUCCESS, "");
+        spec.schedules[0] = "@reboot";
+        assert_int_equal(put_spec(s.w, spec), STATUS_OK);
+    }
+    assert_int_equal(troubles_of(s.w, s.serial), 0);
+}
+
 static void impossible_reports_change_nothing(void **state)
 {
     struct scene s = scene_begin(*state, hourly_job("web-1", false));
@@ -237,6 +255,7 @@ int main(void)
         CASE(a_host_without_a_report_has_missed_the_run_until_it_reports),
         CASE(a_silent_host_that_is_up_is_missed_after_an_hour),
         CASE(a_cancel_reaches_the_hosts_that_run),
+        CASE(a_boot_and_an_outdated_schedule_concern_only_their_host),
         CASE(impossible_reports_change_nothing),
         CASE(a_deleted_job_leaves_no_rows_and_its_run_ends),
         CASE(after_a_handover_an_awaited_host_gets_its_run),

@@ -1,5 +1,6 @@
 /* Reads and writes the rows of copies, with their indexes and counts. */
 #include "state/apply/copies/copies_internal.h"
+#include "state/results/rows_internal.h"
 
 static enum status load_job(struct job_of_copies *j)
 {
@@ -141,6 +142,8 @@ enum status write_copy(struct job_of_copies *j, const struct copy_row *before, c
     enum status status = after != NULL ? put_new_row(a, STATE_COPIES, key) : drop_row(a, STATE_COPIES, key);
     if (!status)
         status = keep_indexes(j, host, before, after);
+    if (!status && after == NULL && j->exists)
+        status = drop_row(a, STATE_FLEET, job_host_key(FLEET_LEDGER, j->spec.serial, host));
     const bool is_same = before == NULL || (after != NULL && before->stage == after->stage &&
                                             before->epoch == after->epoch && before->is_forced == after->is_forced);
     return status || is_same || !j->exists ? status : ask_for_visit(a, host, j->spec.serial);

@@ -100,7 +100,7 @@ static enum status start(struct rollout *r, struct host_run *run, const struct r
 
 static bool fits(const struct rollout *r, const struct host_run *run, const struct run_report *report)
 {
-    if (run->attempt != report->attempt || r->row.is_deleted)
+    if (run->attempt != report->attempt || r->row.is_deleted || run->is_autonomous)
         return false;
     if (report->kind == REPORT_STARTED)
         return host_run_is_sent(run);

@@ -322,7 +322,7 @@ static enum status end_run(struct rollout *r, struct open_run *run)
         status = rollout_retire(r);
     if (!status)
         status = rollout_flush(r);
-    if (!status && (r->row.is_all || r->row.tracks_hosts))
+    if (!status && (r->row.is_all || r->row.tracks_hosts) && !r->row.is_late)
         status = host_health_prune(a, run->serial, run->scheduled_ms);
     if (!status)
         status = need_marks(a, run->serial, &marks);

@@ -25,7 +25,8 @@ static void end_unanswered(const struct rollout *r, struct host_run *run, enum r
 static int64_t awaited_until(const struct rollout *r, const struct host_run *run, const struct host_row *host)
 {
     const struct rollout_row *row = &r->row;
-    const int64_t spread_ms = r->plan.rules.spread_ms, due_ms = row->scheduled_ms + (r->a->now_ms - r->a->wall_ms);
+    const int64_t spread_ms = r->plan.rules.spread_ms + r->plan.rules.jitter_ms,
+                  due_ms = row->scheduled_ms + (r->a->now_ms - r->a->wall_ms);
     int64_t until_ms =
         spread_ms + (host->is_up ? row->begun_ms + REPORT_WAIT_MS : row->absent_until_ms + REPORT_SLACK_MS);
     if (row->begun_ms - due_ms > LATE_MS)

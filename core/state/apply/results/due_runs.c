@@ -1,5 +1,6 @@
 /* The ordinary run of a due time that agents may report. The leader or a report creates it, whichever comes first. */
 #include <stdlib.h>
+#include <strings.h>
 
 #include "state/apply/results/results_internal.h"
 #include "state/history.h"
@@ -95,6 +96,17 @@ static enum status is_agents(struct apply *a, const struct job_spec *spec, int64
     return or_absent(status);
 }
 
+/* A report took the time for one that only its host has. If that round has ended, further hosts join as they report. */
+static enum status widen_round(struct apply *a, const struct job_spec *spec, const struct id *id)
+{
+    struct rollout r;
+    enum status status = spec->rules.on_all_hosts ? rollout_open(a, id, &r) : STATUS_NOT_FOUND;
+    if (status || !r.row.is_all || !r.row.assigns_none || r.row.has_ended || r.row.stage != ROLLOUT_SELECTED)
+        return or_absent(status);
+    r.row.stage = ROLLOUT_SELECTING;
+    return rollout_flush(&r);
+}
+
 enum status due_run_begin(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
                           const struct placement_node *node, bool *ret_begun)
 {
@@ -102,7 +114,7 @@ enum status due_run_begin(struct apply *a, const struct job_spec *spec, struct j
     run->execution = due_run_id(&spec->id, run->scheduled_ms);
     enum status status = run_exists(a, &run->execution, ret_begun);
     if (status || *ret_begun)
-        return status;
+        return status ? status : widen_round(a, spec, &run->execution);
     status = is_agents(a, spec, run->scheduled_ms, &is_awaited);
     if (!status)
         status = insert_run(a, spec, marks, run, is_awaited, node);
@@ -149,6 +161,15 @@ static enum status take_version(struct apply *a, const struct job_spec *spec, co
     return or_absent(status);
 }
 
+/* Each host starts at its own time. Other schedules have only whole seconds. */
+static bool is_boot(const struct job_spec *spec, int64_t due_ms)
+{
+    for (uint32_t i = 0; i < spec->schedule_count; i++)
+        if (strcasecmp(spec->schedules[i], "@reboot") == 0)
+            return spec->schedule_count == 1 || due_ms % 1000 != 0;
+    return false;
+}
+
 static enum status restrict_round(struct apply *a, const struct id *id, bool assigns_none, bool is_alone)
 {
     struct rollout r;
@@ -181,14 +202,14 @@ enum status due_run_create(struct apply *a, uint64_t job, const struct due_repor
                             (marks.flags & MARKS_AWAITS_HANDOVER) == 0; /* it may have other hosts to assign */
     if (is_leaders || item->due_ms <= backlog.expired_ms || marks.active >= JOB_CONCURRENT_MAX)
         return STATUS_OK;
-    const bool is_alone = !spec.rules.on_all_hosts || (is_stale && !(is_undecided && spec.rules.is_autonomous));
+    const bool is_alone = !spec.rules.on_all_hosts || is_boot(&spec, item->due_ms) || is_stale;
     make_plan(&spec, &host);
     begin_runs_of_job(a);
     status = insert_run(a, &spec, &marks, &run, true, NULL);
     if (!status)
         status = save_marks(a, job, &marks);
     const bool is_live = is_undecided && spec.rules.is_autonomous && llabs(a->wall_ms - item->due_ms) <= LATE_MS;
-    return status ? status : restrict_round(a, &run.execution, !is_live, is_alone);
+    return status ? status : restrict_round(a, &run.execution, !is_live || is_alone, is_alone);
 }
 
 /* --- its dependents --- */
