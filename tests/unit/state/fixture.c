@@ -201,12 +201,14 @@ static void mirror_change(struct mirror *mirror, const struct state_change *chan
     case CHANGE_HEALTH:
         assert_int_equal(change->row.size == 0, change->count == 0);
         return;
+    case CHANGE_HOST: /* without a row it is removed */
+        assert_int_not_equal(change->host, 0);
+        return;
     case CHANGE_ALERT:
     case CHANGE_TALLY:
     case CHANGE_RESOURCE:
     case CHANGE_EVENT:
     case CHANGE_BACKFILL:
-    case CHANGE_HOST:
     case CHANGE_HOST_SETUP:
     case CHANGE_CENSUS:
     case CHANGE_ROLLOUT:

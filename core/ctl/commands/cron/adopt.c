@@ -147,20 +147,22 @@ static void show_all_left(struct invocation *invocation, const cJSON *plan)
 /* What will change comes last, next to the question. */
 static void show_preview(struct invocation *invocation, const cJSON *plan, const struct tally *tally)
 {
-    const int64_t done = tally->adopted + tally->adopting;
     show_all_left(invocation, plan);
     if (tally->lines > 0)
         show_ordered(invocation, plan, tally);
-    if (done > 0)
-        cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s adopted already%s.", done,
-                 cron_plural(done, "line is", "lines are"), tally->adopting > 0 ? ", or about to be" : "");
+    if (tally->adopted > 0)
+        cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s adopted already.", tally->adopted,
+                 cron_plural(tally->adopted, "line is", "lines are"));
+    if (tally->adopting > 0)
+        cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s from an earlier order.", tally->adopting,
+                 cron_plural(tally->adopting, "line waits for its host", "lines wait for their hosts"));
     if (member_true(plan, "more"))
         cron_say(invocation, CELL_BUSY, "There are more entries than one call takes; repeat the command afterwards.");
     if (tally->lines > 0)
         cron_say(invocation, CELL_PLAIN,
                  "Each line becomes a comment, and its host runs the job, also without the cluster. "
                  "chronosctl cron release undoes it.");
-    else if (done == 0)
+    else if (tally->adopted + tally->adopting == 0)
         cron_say(invocation, CELL_PLAIN, "There is nothing to adopt.");
 }
 

@@ -101,7 +101,8 @@ const struct command command_cron_release = {
     .summary = "Give adopted jobs back to cron",
     .details =
         "It prints a preview, asks, and waits until the hosts have restored their lines; otherwise the exit code\n"
-        "is 1. A job is deleted with its last host. Without a cluster, use chronos agent release --all.\n"
+        "is 1. A job is deleted with its last host, unless other jobs depend on it. Without a cluster, use\n"
+        "chronos agent release --all on the host.\n"
         "\n"
         "Examples:\n"
         "  chronosctl cron release --all\n"
