@@ -15,6 +15,8 @@ struct agent {
     int64_t sent_epoch;
     bool has_answer;
     struct copy_confirmation answer;
+    struct due_report backlog[MINUTES_MAX];
+    uint32_t backlog_count;
     uint8_t runs[MINUTES_MAX];
 };
 
@@ -52,12 +54,18 @@ static void run_due_times(struct history *h, uint32_t job, uint32_t host)
         agent->last_due_ms = due_ms;
         count_run(h, job, host, due_ms);
         h->by_agents++;
-        if (below(h, 4) == 0 || h->away_until_ms[host] != 0)
-            continue; /* the decider must not depend on reports */
-        struct buffer command = command_buffer();
-        due_reports_encode("n1", &result, 1, &command);
-        (void)world_apply(h->w, &command);
+        agent->backlog[agent->backlog_count++] = result;
     }
+}
+
+static void report_backlog(struct history *h, struct agent *agent)
+{
+    if (agent->backlog_count == 0)
+        return;
+    struct buffer command = command_buffer();
+    due_reports_encode("n1", agent->backlog, agent->backlog_count, &command);
+    (void)world_apply(h->w, &command);
+    agent->backlog_count = 0;
 }
 
 static void take_order(struct history *h, uint32_t job, uint32_t host)
@@ -130,6 +138,8 @@ static void act_as_host(struct history *h, uint32_t host, bool is_prompt)
             take_order(h, job, host);
         if (h->away_until_ms[host] == 0 && (is_prompt || below(h, 3) == 0))
             answer(h, job, host);
+        if (h->away_until_ms[host] == 0 && (is_prompt || below(h, 3) == 0))
+            report_backlog(h, &h->agents[job][host]);
     }
 }
 
