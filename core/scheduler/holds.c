@@ -34,7 +34,7 @@ static void find_hold(struct scheduler *s, struct job *job, bool is_held, char w
         (void)snprintf(why, ERROR_TEXT_SIZE, "%s", scheduler_job_held(s, job->serial));
         return;
     }
-    if (job->awaits_handover) {
+    if (job->awaits_handover && (is_held || handover_is_late(s))) {
         (void)snprintf(why, ERROR_TEXT_SIZE,
                        "handover: the hosts that had the job have not confirmed their last due time");
         return;

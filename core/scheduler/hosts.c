@@ -6,6 +6,7 @@
 #include "state/hosts/match.h"
 
 enum { COMPARE_SPACING_MS = 1000 }; /* of the comparison of jobs with changed hosts */
+enum { HANDOVER_QUIET_MS = 3000 };  /* a host that is there confirms within it, and nobody needs a message */
 
 struct node_session {
     uint64_t session;
@@ -192,6 +193,23 @@ void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, cha
                        best == FITS_NOT ? "no host matches its placement" : "all hosts of its placement are lost");
 }
 
+/* The clock of a change is not known, so the next comparison begins the wait. */
+void handover_begins(struct scheduler *s)
+{
+    s->fleet->handover_late_ms = INT64_MAX;
+    s->fleet->version++;
+}
+
+bool handover_is_late(struct scheduler *s)
+{
+    struct fleet *fleet = s->fleet;
+    fleet->has_jobs = true;
+    if (fleet->handover_late_ms <= s->wall_ms)
+        return true;
+    fleet->holds_ms = fleet->handover_late_ms < fleet->holds_ms ? fleet->handover_late_ms : fleet->holds_ms;
+    return false;
+}
+
 static int64_t compare_at(const struct scheduler *s)
 {
     const struct fleet *fleet = s->fleet;
@@ -208,6 +226,8 @@ static void follow_hosts(struct scheduler *s, int64_t now_ms)
         return;
     fleet->seen_version = fleet->version;
     fleet->seen_ms = now_ms;
+    if (fleet->handover_late_ms > now_ms + HANDOVER_QUIET_MS)
+        fleet->handover_late_ms = now_ms + HANDOVER_QUIET_MS;
     fleet->holds_ms = INT64_MAX;
     rollouts_follow_hosts(fleet);
     if (fleet->has_jobs)

@@ -16,6 +16,7 @@ struct fleet {
     int64_t sessions_ms;            /* when the hosts of an ended session are lost; INT64_MAX: none are */
     bool has_jobs;                  /* the leader has looked at a job with hosts */
     bool is_losing;                 /* a command about lost hosts is in flight */
+    int64_t handover_late_ms;       /* from then on, jobs that wait for a handover are held */
 };
 
 /* notify.c; `kind` is HOSTS_LOST or HOSTS_BACK. */

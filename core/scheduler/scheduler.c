@@ -139,6 +139,8 @@ static void set_mark(struct scheduler *s, struct job *job, const struct job_mark
     bool moved = job->mark_ms != marks->mark_ms;
     if (job->awaits_handover && !awaits_handover)
         watched_changed(s, watched_find(s, job->serial));
+    else if (awaits_handover && !job->awaits_handover)
+        handover_begins(s);
     job->awaits_handover = awaits_handover;
     if (s->leading && marks->mark_ms < job->mark_ms)
         must_be(pass_note(s, job));

@@ -553,6 +553,8 @@ void fleet_change(struct scheduler *s, const struct state_change *change); /* HO
 void fleet_propose(struct scheduler *s, int64_t now_ms);
 int64_t fleet_next_ms(const struct scheduler *s);
 void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE]); /* or none */
+void handover_begins(struct scheduler *s);
+bool handover_is_late(struct scheduler *s); /* otherwise holds are looked at again in time */
 void losses_release(struct scheduler *s);
 void rollout_release(struct scheduler *s, const struct id *execution);
 void rollout_follow_pause(struct scheduler *s, const struct run *run); /* any run */

@@ -146,6 +146,10 @@ static void another_host_starts_after_the_last_due_time(void **state)
     take(w, &spec, 1);
     spec.rules.hosts = TEXTS("web-2");
     put(w, &spec);
+    world_pass(w, 2 * SECOND);
+    assert_int_equal(troubles_of(w, spec.serial), 0);
+    world_pass(w, 4 * SECOND);
+    assert_true(troubles_of(w, spec.serial) & TROUBLE_HELD);
     world_pass(w, 3 * MINUTE);
     world_elect(w);
     world_pass(w, 2 * MINUTE);
@@ -156,6 +160,24 @@ static void another_host_starts_after_the_last_due_time(void **state)
     assert_int_equal(copy_of(w, &spec.id, 2).start_after_ms, START_MS + 4 * MINUTE);
     assert_false(troubles_of(w, spec.serial) & TROUBLE_HELD);
     assert_int_equal(force(w, &spec), STATUS_CONFLICT);
+}
+
+static void times_that_the_agent_has_left_run_one_after_the_other(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = create(w, autonomous_job("a", "web-1", false));
+    take(w, &spec, 1);
+    world_pass(w, 3 * MINUTE);
+    spec.rules.is_autonomous = 0;
+    put(w, &spec);
+    assert_int_equal(w->sent_count, 0);
+    give_back(w, &spec, 1, START_MS + MINUTE);
+    for (int minute = 2; minute <= 3; minute++) {
+        assert_int_equal(w->sent_count, 1);
+        assert_int_equal(rollout_of(w, &w->sent[0].execution).scheduled_ms, START_MS + minute * MINUTE);
+        end_on(w, 1, RUN_SUCCESS);
+    }
+    assert_int_equal(w->sent_count, 0);
 }
 
 static void force_and_removal_end_a_handover(void **state)
@@ -405,10 +427,10 @@ static void step_in_parts(struct world *w)
         assert_true(count_changes(w->f, CHANGE_COPY) <= HOST_BATCH_MAX);
 }
 
-/* CHRONOS_TEST_FULL: the stated sizes. */
+/* CHRONOS_TEST_SCALE=full: the stated sizes. */
 static void many_hosts_get_their_copies_in_steps(void **state)
 {
-    const bool is_full = getenv("CHRONOS_TEST_FULL") != NULL;
+    const bool is_full = getenv("CHRONOS_TEST_SCALE") != NULL;
     const uint32_t hosts = is_full ? 5000 : 600;
     const int jobs = is_full ? 30 : 2;
     struct world *w = world_new("lmdb", NULL, 2 * hosts);
@@ -453,6 +475,7 @@ int main(void)
         CASE(copies_follow_tags_and_new_hosts),
         CASE(edits_and_a_drain_keep_the_copy),
         CASE(another_host_starts_after_the_last_due_time),
+        CASE(times_that_the_agent_has_left_run_one_after_the_other),
         CASE(force_and_removal_end_a_handover),
         CASE(a_replaced_host_leaves_a_tombstone_and_gets_its_jobs_again),
         CASE(a_host_that_was_lost_all_the_time_holds_up_nothing),

@@ -68,16 +68,17 @@ static enum reason skipped_as(const struct rollout *r, const struct lane_count *
     }
 }
 
-/* Without `all` the ordinary runs have obeyed the policy, but one that has ended may have left an unknown host run. */
+/* Without `all` the ordinary runs have obeyed the policy, but one that has ended may have left an unknown host run.
+ * Runs that were awaited have not, and a handover may give several of them to the cluster. */
 static bool is_in_the_way(const struct rollout *r, const struct lane_count *c)
 {
     const uint32_t given = r->plan.max_concurrent, active = c->entries[LANE_ADMITTED] + c->entries[LANE_UNKNOWN];
+    const bool has_policy = r->row.is_all || r->row.has_copies;
     if (r->row.is_forced)
         return false;
     if (r->plan.concurrency == CONCURRENCY_ALLOW)
-        return r->row.is_all && active >= (given > 0 && given < JOB_CONCURRENT_MAX ? given : JOB_CONCURRENT_MAX);
-    return r->row.is_all ? active + c->entries[LANE_WAITING] + c->entries[LANE_COMING] > 0
-                         : c->entries[LANE_UNKNOWN] > 0;
+        return has_policy && active >= (given > 0 && given < JOB_CONCURRENT_MAX ? given : JOB_CONCURRENT_MAX);
+    return has_policy ? active + c->entries[LANE_WAITING] + c->entries[LANE_COMING] > 0 : c->entries[LANE_UNKNOWN] > 0;
 }
 
 /* As on nodes, a run overlaps only a time that came due after its start. So late times run one after the other. */
