@@ -10,6 +10,7 @@ enum {
     /* Reports of one host: a burst, then one in so many ms. */
     REPORTS_BURST = 12000,
     REPORT_EVERY_MS = 5,
+    LOOK_BACK_MAX = 512, /* more than the results that an agent sends without an ACK */
     BATCH_TEXTS_MAX = 128 * 1024,
 };
 
@@ -92,6 +93,8 @@ void decided_take_report(struct hub *hub, struct agent *agent, const struct link
     held->is_granted = message->due_ms < cluster_wall_ms(hub->config.cluster) + REPORT_AHEAD_MAX_MS;
     if (!held->is_granted)
         taken.stream_bytes = 0;
+    hub_queue_leave(&held->of_agent); /* see result_before */
+    hub_queue_add(&agent->attempts, &held->of_agent);
     reports_take(hub, agent, &taken);
     if (message->report.kind == REPORT_STARTED)
         agent_wake(hub, agent); /* it may have been cancelled */
@@ -127,29 +130,40 @@ void decided_take_range(struct hub *hub, struct agent *agent, const struct link_
     decided_propose(hub, held);
 }
 
-/* The last range of a backlog must not overtake the others, or the job would get a second message. */
-static bool follows_backlog(const struct hub *hub, const struct held *held)
+/* The newest result of the same job that came before this one, and has no ACK yet. NULL: none. */
+static const struct held *result_before(const struct held *held)
 {
-    const struct lane *lane = &hub->lanes[LANE_BACKLOG];
-    for (const struct hub_place *place = held->of_agent.previous; place != NULL; place = place->previous) {
+    const struct hub_place *place = held->of_agent.previous;
+    for (int i = 0; i < LOOK_BACK_MAX && place != NULL; i++, place = place->previous) {
         const struct held *other = OWNER_OF(place, held, of_agent);
-        if (other->place.queue == &lane->waiting || other->place.queue == &lane->sent)
-            return true;
+        if (other->is_decided && other->stage != HELD_OPEN && id_compare(&other->due.job, &held->due.job) == 0)
+            return other;
     }
-    return false;
+    return NULL;
+}
+
+/* The results of a job keep their order, because the last one of a backlog causes the message about all. */
+static bool try_propose(struct hub *hub, struct held *held)
+{
+    const struct lane *backlog = &hub->lanes[LANE_BACKLOG];
+    const struct held *before = held->stage != HELD_OPEN ? result_before(held) : NULL;
+    if ((before != NULL && before->place.queue == NULL) ||
+        (copies_is_unconfirmed(held->agent, &held->due.job) && !has_row(hub, held->agent, &held->due.job)))
+        return false;
+    held->due.is_backlog |=
+        before != NULL && (before->place.queue == &backlog->waiting || before->place.queue == &backlog->sent);
+    lane_add(hub, held->due.is_backlog ? LANE_BACKLOG : LANE_DECIDED, &held->place);
+    return true;
 }
 
 void decided_propose(struct hub *hub, struct held *held)
 {
     struct agent *agent = held->agent;
-    held->is_deferred = (copies_is_unconfirmed(agent, &held->due.job) && !has_row(hub, agent, &held->due.job)) ||
-                        !hub_may_spend(hub, &agent->spent.reports_ms, REPORTS_BURST, REPORT_EVERY_MS);
+    int64_t spent_ms = agent->spent.reports_ms;
+    held->is_deferred = !hub_may_spend(hub, &spent_ms, REPORTS_BURST, REPORT_EVERY_MS) || !try_propose(hub, held);
     agent->has_waiting |= held->is_deferred;
     if (!held->is_deferred)
-        lane_add(
-            hub,
-            held->due.is_backlog || (held->due.count > 0 && follows_backlog(hub, held)) ? LANE_BACKLOG : LANE_DECIDED,
-            &held->place);
+        agent->spent.reports_ms = spent_ms;
 }
 
 static struct due_report describe(const struct held *held)

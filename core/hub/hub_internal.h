@@ -118,7 +118,7 @@ struct held {
     bool is_started; /* this link has reported it, so the state knows where its output is */
     bool is_cancelled;
     bool is_decided;  /* by the agent; only then `due` counts */
-    bool is_deferred; /* its report waits, for the limit of reports, or for the row of the copy */
+    bool is_deferred; /* its report waits, for the limit of reports, an earlier result, or the row of the copy */
     struct held_due due;
     bool has_output, is_output_broken; /* has_output: open in the runner, or stored */
     bool is_overdue;                   /* its result has waited too long for a node that stores the output */
