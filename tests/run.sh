@@ -146,6 +146,8 @@ if [ "$mode" = long ]; then
         python3 -B tests/integration/test_pauses_of_teams.py Cost
     check "turns of the loop" env CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 CHRONOS_BUILD="$PWD/build" \
         python3 -B tests/integration/test_loop.py
+    check "a host with 10,000 crontab lines" env CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 CHRONOS_BUILD="$PWD/build" \
+        python3 -B tests/integration/test_cron_fleet.py -k full
     check "Docker and a registry" env CHRONOS_BUILD="$PWD/build" python3 -B tests/docker/test_docker.py
     check "disasters" python3 -B tests/integration/faults/run.py --all --fault disasters --minutes 5
     for backend in lmdb sqlite; do

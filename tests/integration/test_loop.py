@@ -293,11 +293,24 @@ def runs(c, admin):
     c.node.ended(c.ask("POST", "jobs/large-0/trigger", {"config": large_config("z"), "force": True}).json["id"])
 
 
+def inventory(c, admin, swarm, patterns):
+    swarm.stdin.write(b"inventory 30 good\n")
+    swarm.stdin.flush()
+    wait_for(lambda: not admin.ask("GET", "cron/notes?limit=1").json["notes"], "the inventories", DEADLINE_S)
+    entry = admin.ask("GET", "cron/entries?limit=1").json["entries"][0]["id"]
+    wanted = {"entries": [entry], "hosts": patterns[-1:]}
+    c.get("cron/entries?limit=1000&host=" + ",".join(patterns[-80:]), f"cron/entries/{entry}", "cron/notes?limit=1000")
+    c.ask("POST", "cron/adopt?dry_run=true", {"all": True})
+    c.ask("POST", "cron/adopt", {**wanted, "digest": admin.ask("POST", "cron/adopt?dry_run=true", wanted).json["digest"]})
+    c.get("cron/jobs")
+    c.ask("POST", "cron/release", {"all": True})
+
+
 def hosts(c, admin):
     name = f"of-{c.name}"
     fields = {"name": name, "uses": HOSTS, "for": {"team": "a"}, "tags": {f"{i:063}": "v" * 60 for i in range(LIMITS["HOST_TAGS_MAX"])}}
     line = [next(BUILD.glob("tests/**/chronos-swarm")), "--token", admin.ask("POST", "host-tokens", fields).json["token"], "--hosts", str(HOSTS)]
-    with subprocess.Popen([*line, "--prefix", f"{name}-", "--exit-code", "1"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL):
+    with subprocess.Popen([*line, "--prefix", f"{name}-", "--exit-code", "1"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as swarm:
         wait_for(lambda: admin.ask("GET", f"hosts?token={name}&limit=1").json["counts"]["up"] == HOSTS, "the hosts", DEADLINE_S)
         patterns = [f"*-*-*{i}x" for i in range(LIMITS["HOST_PATTERNS_MAX"] - 1)] + [f"{name}-*"]
         c.ask("POST", "jobs", job(f"hosts-{name}", executor="shell", config={"command": "false"}, retry_policy={"max_attempts": 1},
@@ -309,6 +322,7 @@ def hosts(c, admin):
         c.ask("GET", f"executions/{run['id']}/output?host=none", status=(404,))
         for action in ("pause", "resume", f"hosts/{name}-1/give-up"):
             c.ask("POST", f"executions/{run['id']}/{action}", status=(409,))
+        inventory(c, admin, swarm, patterns)
         c.ask("PATCH", f"hosts/{name}-1", {"tags": fields["tags"], "draining": True})
         c.ask("POST", f"hosts/{name}-1/replace")
         c.ask("DELETE", f"hosts/{name}-1")

@@ -56,8 +56,9 @@ static cJSON *add_unfinished(struct progress *p, const cJSON *job, const cJSON *
 static void judge_group(struct progress *p, const cJSON *job, const cJSON *group, struct map *open)
 {
     const bool is_done = p->adopts && member_is(group, "status", "adopted");
+    /* The release of a whole job reaches its copies in steps, so any status can still change. */
     const bool is_busy =
-        member_is(group, "status", p->adopts ? "adopting" : "releasing") && member_string(group, "reason") == NULL;
+        (!p->adopts || member_is(group, "status", "adopting")) && !member_is(group, "reason", "host_away");
     const cJSON *name;
     cJSON *unfinished = NULL;
     FOR_EACH_IN(name, group, "hosts") {

@@ -177,6 +177,9 @@ static const struct sample {
     {"/api/v1/jobs/:job/handover", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/host-jobs/import", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/host-jobs/drop", METHOD_POST, NULL, NULL, NULL},
+    /* test_cron_fleet.py for these */
+    {"/api/v1/cron/adopt", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/cron/release", METHOD_POST, NULL, NULL, NULL},
     /* test_quarantine.py for this one */
     {"/api/v1/executors/:executor/release", METHOD_POST, NULL, NULL, NULL},
     /* and tests/integration/test_sign_in.py for these */
