@@ -1,0 +1,545 @@
+/* What the keeper decides alone, with a controlled clock. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "machine.h"
+
+#define EACH_MINUTE "* * * * *"
+#define AT(minutes) (START + (minutes)*MINUTE)
+
+static void put(struct job_copy copy)
+{
+    send_job(&copy);
+    turn();
+}
+
+static void assert_ended(uint32_t job, int64_t due_ms, enum run_status outcome, enum reason reason)
+{
+    const struct heard *heard = heard_of(job, due_ms);
+    assert_non_null(heard);
+    assert_string_equal(run_status_name(heard->outcome), run_status_name(outcome));
+    assert_string_equal(reason_name(heard->reason), reason_name(reason));
+}
+
+static const char *in_folder(const char *name)
+{
+    static char path[192];
+    (void)snprintf(path, sizeof path, "%s/copies/%s", machine.folder, name);
+    return path;
+}
+
+static const char *file_of(uint32_t job)
+{
+    char name[ID_TEXT_SIZE];
+    const struct id id = job_id(job);
+    id_format(JOB_ID_PREFIX, &id, name);
+    return in_folder(name);
+}
+
+static enum run_status always_fails(const struct started *run)
+{
+    (void)run;
+    return RUN_FAILED;
+}
+
+static enum run_status fails_each_third(const struct started *run)
+{
+    return run->due_ms / MINUTE % 3 == 0 ? RUN_FAILED : RUN_SUCCESS;
+}
+
+/* --- what is due --- */
+
+static void test_without_copies_no_file_and_no_timer(void **state)
+{
+    (void)state;
+    assert_true(copies_work(machine.copies) == INT64_MAX);
+    assert_int_not_equal(access(in_folder(""), F_OK), 0);
+}
+
+static void test_missed_run_policies_after_a_suspend(void **state)
+{
+    (void)state;
+    for (uint32_t policy = 0; policy < MISSED_POLICY_COUNT; policy++) {
+        struct job_copy copy = job_of(policy, EACH_MINUTE);
+        copy.spec.missed_policy = policy;
+        copy.spec.concurrency = CONCURRENCY_FORBID;
+        copy.spec.catchup_limit = COPY_RUNS_MAX + 22;
+        put(copy);
+    }
+    sleep_for(200 * MINUTE + 30 * SECOND);
+    turn();
+    for (int minute = 1; minute <= 200; minute++) {
+        assert_int_equal(starts_of(MISSED_POLICY_EXECUTE_ONE, AT(minute)), minute == 200);
+        assert_int_equal(starts_of(MISSED_POLICY_EXECUTE_ALL, AT(minute)), minute > 50);
+        assert_ended(MISSED_POLICY_IGNORE, AT(minute), RUN_SKIPPED, REASON_IGNORED);
+    }
+    assert_ended(MISSED_POLICY_EXECUTE_ONE, AT(199), RUN_SKIPPED, REASON_MISSED);
+    assert_ended(MISSED_POLICY_EXECUTE_ALL, AT(50), RUN_SKIPPED, REASON_CATCHUP_LIMIT);
+    assert_int_equal(machine.started[0].trigger, TRIGGER_CATCHUP);
+}
+
+static void test_pauses_calendars_and_drain_skip_with_their_reason(void **state)
+{
+    static const char period[] = "{\"periods\":[{\"from\":\"2027-01-01T00:04:00Z\",\"to\":\"2027-01-01T00:05:00Z\"}]}";
+    struct job_copy copy = job_of(1, EACH_MINUTE);
+    struct buffer pauses, calendars;
+    (void)state;
+    buffer_init(&pauses, 100);
+    buffer_init(&calendars, 200);
+    job_copy_add_pause(&pauses, AT(2), AT(3));
+    job_copy_add_calendar(&calendars, false, (struct bytes){period, sizeof period - 1});
+    copy.pauses = buffer_bytes(&pauses);
+    copy.calendars = buffer_bytes(&calendars);
+    put(copy);
+    pass(5 * MINUTE);
+    machine.is_paused = true;
+    pass(MINUTE);
+    machine.is_paused = false;
+    copy.is_draining = true;
+    put(copy);
+    pass(MINUTE);
+    assert_int_equal(machine.started_count, 3);
+    assert_ended(1, AT(2), RUN_SKIPPED, REASON_PAUSED);
+    assert_ended(1, AT(4), RUN_SKIPPED, REASON_CALENDAR);
+    assert_ended(1, AT(6), RUN_SKIPPED, REASON_HOST_PAUSED);
+    assert_ended(1, AT(7), RUN_SKIPPED, REASON_HOST_DRAINING);
+    buffer_deinit(&pauses);
+    buffer_deinit(&calendars);
+}
+
+static void test_a_missing_zone_and_new_zone_data(void **state)
+{
+    struct job_copy copy = job_of(1, "0 12 * * *");
+    (void)state;
+    strcpy(copy.spec.timezone, "Europe/Berlin");
+    machine.zone = "No/Such";
+    put(copy);
+    assert_int_equal(machine.told.stage, LINK_COPY_FAILED);
+    machine.zone = NULL;
+    pass(12 * HOUR);
+    assert_int_equal(machine.told.stage, LINK_COPY_ACTIVE);
+    machine.zone = "Europe/Athens";
+    pass(DAY);
+    assert_int_equal(machine.started_count, 2);
+    assert_int_equal(starts_of(1, START + 11 * HOUR) + starts_of(1, START + DAY + 10 * HOUR), 2);
+}
+
+static void test_an_edit_catches_nothing_up(void **state)
+{
+    struct job_copy edited = job_of(1, EACH_MINUTE);
+    (void)state;
+    put(job_of(1, "@daily"));
+    pass(HOUR + 30 * SECOND);
+    edited.spec.version = 2;
+    put(edited);
+    assert_int_equal(machine.started_count + machine.heard_count, 0);
+    pass(30 * SECOND);
+    assert_int_equal(starts_of(1, AT(61)), 1);
+}
+
+static void test_spread_and_jitter_survive_a_reboot(void **state)
+{
+    struct job_copy copy = job_of(1, "@hourly");
+    (void)state;
+    copy.spread_offset_ms = 20 * MINUTE;
+    copy.spec.rules.jitter_ms = 10 * MINUTE;
+    put(copy);
+    pass(65 * MINUTE);
+    reboot(MINUTE, NULL);
+    pass(50 * MINUTE);
+    assert_int_equal(machine.started_count, 1);
+    assert_in_range(machine.started[0].at_ms, AT(80) + 1, AT(90));
+}
+
+static void test_reboot_runs_once_in_each_later_boot(void **state)
+{
+    (void)state;
+    put(job_of(1, "@reboot"));
+    restart(MINUTE);
+    pass(MINUTE);
+    assert_int_equal(machine.started_count, 0);
+    reboot(MINUTE, NULL);
+    pass(MINUTE);
+    restart(MINUTE);
+    pass(MINUTE);
+    assert_int_equal(machine.started_count, 1);
+    assert_ended(1, AT(3), RUN_SUCCESS, REASON_NONE);
+}
+
+/* --- the clock --- */
+
+static void test_clock_set_back_as_in_cron(void **state)
+{
+    (void)state;
+    put(job_of(1, EACH_MINUTE));
+    put(job_of(2, "30 0 * * *"));
+    pass(HOUR);
+    machine.wall_ms -= 40 * MINUTE;
+    pass(20 * MINUTE);
+    assert_int_equal(starts_of(1, AT(30)), 2);
+    assert_int_equal(starts_of(2, AT(30)), 1);
+    machine.wall_ms += 20 * MINUTE + 30 * SECOND; /* right again: the first pass has decided these */
+    pass(MINUTE);
+    assert_int_equal(starts_of(1, AT(60)) + starts_of(1, AT(61)), 2);
+    pass(4 * HOUR);
+    machine.wall_ms = AT(20); /* a correction of a wrong clock */
+    pass(HOUR);
+    assert_int_equal(starts_of(2, AT(30)), 2);
+}
+
+static void test_a_boot_waits_for_a_clock_that_is_behind(void **state)
+{
+    (void)state;
+    put(job_of(1, EACH_MINUTE));
+    pass(HOUR);
+    reboot(-30 * MINUTE, NULL);
+    pass(5 * MINUTE);
+    restart(0);
+    pass(MINUTE);
+    machine.wall_ms = AT(61); /* NTP */
+    turn();
+    assert_int_equal(machine.started_count, 61);
+    reboot(-30 * MINUTE, NULL);
+    pass(CLOCK_WAIT_MS - SECOND);
+    assert_int_equal(machine.started_count, 61);
+    pass(2 * MINUTE);
+    assert_true(machine.started_count > 61);
+}
+
+/* --- runs --- */
+
+static void test_concurrency(void **state)
+{
+    (void)state;
+    machine.duration_ms = 150 * SECOND;
+    for (uint32_t policy = 0; policy < CONCURRENCY_COUNT; policy++) {
+        struct job_copy copy = job_of(policy, "1-3 * * * *");
+        copy.spec.concurrency = policy;
+        copy.spec.max_concurrent = 2;
+        put(copy);
+    }
+    pass(30 * MINUTE);
+    assert_ended(CONCURRENCY_FORBID, AT(2), RUN_SKIPPED, REASON_OVERLAP);
+    assert_ended(CONCURRENCY_ALLOW, AT(2), RUN_SUCCESS, REASON_NONE);
+    assert_ended(CONCURRENCY_ALLOW, AT(3), RUN_SKIPPED, REASON_MAX_CONCURRENT);
+    assert_ended(CONCURRENCY_REPLACE, AT(1), RUN_CANCELLED, REASON_REPLACED);
+    assert_ended(CONCURRENCY_REPLACE, AT(3), RUN_SUCCESS, REASON_NONE);
+    assert_ended(CONCURRENCY_QUEUE, AT(2), RUN_SUCCESS, REASON_NONE);
+    assert_ended(CONCURRENCY_QUEUE, AT(3), RUN_SKIPPED, REASON_OVERLAP);
+    assert_ended(CONCURRENCY_QUEUE_ALL, AT(3), RUN_SUCCESS, REASON_NONE);
+    machine.assigned = 1; /* a triggered run */
+    pass(32 * MINUTE);
+    assert_ended(CONCURRENCY_FORBID, AT(61), RUN_SKIPPED, REASON_OVERLAP);
+}
+
+static void test_a_queue_has_a_limit(void **state)
+{
+    struct job_copy copy = job_of(1, EACH_MINUTE);
+    (void)state;
+    copy.spec.concurrency = CONCURRENCY_QUEUE_ALL;
+    machine.duration_ms = DAY;
+    put(copy);
+    pass((COPY_RUNS_MAX + 1) * MINUTE);
+    assert_int_equal(machine.heard_count, 1);
+    assert_ended(1, AT(COPY_RUNS_MAX + 1), RUN_SKIPPED, REASON_QUEUE_FULL);
+}
+
+static void test_retries_survive_a_reboot_and_a_cut_attempt_is_lost(void **state)
+{
+    struct job_copy copy = job_of(1, "@hourly");
+    (void)state;
+    copy.spec.retry.max_attempts = 3;
+    machine.outcome_of = always_fails;
+    put(copy);
+    pass(HOUR + 10 * SECOND);
+    reboot(10 * SECOND, NULL);
+    pass(10 * MINUTE);
+    assert_int_equal(machine.started_count, 3);
+    assert_true(machine.started[1].at_ms == AT(61) && machine.started[2].at_ms == AT(63));
+    assert_int_equal(heard_of(1, AT(60))->attempt, 3);
+    machine.duration_ms = HOUR;
+    pass(HOUR);
+    reboot(MINUTE, NULL);
+    pass(10 * MINUTE);
+    assert_int_equal(machine.started_count, 4);
+    assert_ended(1, AT(120), RUN_LOST, REASON_HOST_RESTART);
+}
+
+static void test_nothing_starts_without_the_sync(void **state)
+{
+    (void)state;
+    put(job_of(1, EACH_MINUTE));
+    machine.sync_fails = true;
+    pass(MINUTE + SECOND);
+    assert_int_equal(machine.started_count, 0);
+    machine.sync_fails = false;
+    turn();
+    assert_int_equal(starts_of(1, AT(1)), 1);
+}
+
+static void test_a_keeper_that_is_killed_after_the_sync_loses_no_run(void **state)
+{
+    (void)state;
+    put(job_of(1, EACH_MINUTE));
+    machine.kill_in = 2;
+    pass(MINUTE);
+    assert_int_equal(machine.kill_in, 0);
+    assert_ended(1, AT(1), RUN_SUCCESS, REASON_NONE);
+}
+
+static void test_a_thousand_copies_in_one_second(void **state)
+{
+    (void)state;
+    machine.forgets_disk = true;
+    machine.places = 100;
+    machine.duration_ms = 10;
+    for (uint32_t job = 0; job < HOST_COPIES_MAX; job++) {
+        const struct job_copy copy = job_of(job, EACH_MINUTE);
+        send_job(&copy);
+    }
+    turn();
+    restart(0);
+    machine.syncs = 0;
+    pass(MINUTE + SECOND);
+    for (uint32_t job = 0; job < HOST_COPIES_MAX; job++)
+        assert_true(starts_of(job, AT(1)) == 1 && heard_of(job, AT(1))->outcome == RUN_SUCCESS);
+    assert_int_equal(machine.most_running, 100);
+    assert_in_range(machine.syncs, 1, 30);
+}
+
+/* --- the backlog --- */
+
+static void test_a_long_backlog_has_each_due_time_once(void **state)
+{
+    enum { COUNT = 1500 };
+    uint64_t count = 0, failed = 0;
+    (void)state;
+    machine.outcome_of = fails_each_third;
+    machine.forgets_disk = true;
+    put(job_of(1, EACH_MINUTE));
+    set_link(false);
+    pass(COUNT * MINUTE);
+    restart(0);
+    set_link(true);
+    turn();
+    assert_int_equal(machine.heard_count, BACKLOG_RESULTS_MAX);
+    assert_in_range(machine.most_unacknowledged, 1, LINK_BACKLOG_WINDOW);
+    for (uint32_t i = 0; i < machine.heard_count; i++) {
+        const struct heard *heard = &machine.heard[i];
+        assert_true(heard->after_ms == AT((int64_t)count) && heard->first_ms == heard->after_ms + MINUTE);
+        assert_true(heard->is_backlog && heard->has_more == (i + 1 < machine.heard_count));
+        assert_true(i < BACKLOG_RESULTS_MAX - BACKLOG_RESULTS_WHOLE || heard->has_output);
+        count += heard->count;
+        failed += heard->outcome == RUN_FAILED ? heard->count : heard->failed;
+    }
+    assert_true(count == COUNT && failed == COUNT / 3);
+    assert_int_equal(directory_bytes(in_folder("output")), 0);
+}
+
+static void test_an_old_failure_stays_whole(void **state)
+{
+    (void)state;
+    machine.forgets_disk = true;
+    put(job_of(1, EACH_MINUTE));
+    set_link(false);
+    pass(10 * MINUTE);
+    machine.outcome_of = always_fails;
+    pass(BACKLOG_FAILURES_WHOLE * MINUTE);
+    machine.outcome_of = NULL;
+    pass(400 * MINUTE);
+    set_link(true);
+    turn();
+    assert_true(heard_of(1, AT(10))->count == 10 && heard_of(1, AT(11))->has_output);
+}
+
+static void test_output_goes_first(void **state)
+{
+    (void)state;
+    machine.output_bytes = BACKLOG_OUTPUT_MAX / 4;
+    machine.outcome_of = fails_each_third;
+    put(job_of(1, EACH_MINUTE));
+    set_link(false);
+    pass(6 * MINUTE);
+    assert_in_range(directory_bytes(in_folder("output")), 1, BACKLOG_OUTPUT_MAX);
+    machine.withholds_acks = true;
+    set_link(true);
+    turn();
+    for (int minute = 1; minute <= 6; minute++)
+        assert_true(heard_of(1, AT(minute))->attempt == 1 &&
+                    heard_of(1, AT(minute))->has_output == (minute == 3 || minute >= 5));
+    const struct link_output from = {heard_of(1, AT(3))->name, machine.output_bytes - 100000, {NULL, 0}};
+    (void)copies_take(machine.copies, &(struct link_message){.type = LINK_RESEND, .output = from});
+    turn();
+    assert_int_equal(machine.output_received, 100000);
+}
+
+/* --- drops and damage --- */
+
+static void test_a_drop_tells_the_last_due_time_and_erases_the_job(void **state)
+{
+    struct job_copy copy = job_of(1, EACH_MINUTE);
+    (void)state;
+    copy.spread_offset_ms = 30 * SECOND;
+    machine.duration_ms = MINUTE;
+    put(copy);
+    pass(2 * MINUTE + SECOND); /* one runs, and one waits for its offset */
+    send_order(LINK_DROP, 1);
+    assert_true(machine.told.stage == LINK_COPY_DROPPED && machine.told.has_results);
+    assert_true(machine.told.last_due_ms == AT(2) - 1);
+    assert_int_not_equal(access(file_of(1), F_OK), 0);
+    send_order(LINK_FORGET, 1);
+    restart(0);
+    pass(5 * MINUTE);
+    assert_true(machine.started_count == 1 && machine.heard_count == 1 && !machine.told.has_results);
+    send_order(LINK_FORGET, 1);
+    reboot(0, NULL);
+    assert_int_equal(copies_count(machine.copies), 0);
+}
+
+static void test_damaged_files(void **state)
+{
+    (void)state;
+    put(job_of(1, EACH_MINUTE));
+    pass(MINUTE + SECOND);
+    assert_int_equal(truncate(in_folder("records"), 0), 0);
+    restart(0);
+    pass(MINUTE);
+    assert_true(starts_of(1, AT(1)) == 1 && starts_of(1, AT(2)) == 1);
+    assert_int_equal(truncate(file_of(1), 40), 0);
+    restart(0);
+    turn();
+    assert_true(machine.told.stage == LINK_COPY_FAILED && machine.told.stamp == 0);
+    put(job_of(1, EACH_MINUTE));
+    pass(MINUTE);
+    assert_int_equal(machine.started_count, 3);
+}
+
+/* --- random faults --- */
+
+static void do_a_random_thing(struct random *random, bool steps_back)
+{
+    const int64_t ms = (int64_t)random_below(random, 4 * MINUTE);
+    switch (random_below(random, 9)) {
+    case 0:
+        restart(ms);
+        break;
+    case 1:
+        reboot(ms, random);
+        break;
+    case 2:
+        machine.kill_in = 1 + (uint32_t)random_below(random, 12);
+        break;
+    case 3:
+        set_link(!machine.is_linked);
+        break;
+    case 4:
+        sleep_for(ms);
+        break;
+    case 5:
+        machine.wall_ms += steps_back ? -ms / 2 : ms;
+        break;
+    case 6:
+        machine.duration_ms = ms;
+        machine.withholds_acks = ms % 2;
+        break;
+    default:
+        break;
+    }
+    pass((int64_t)random_below(random, 3 * MINUTE));
+}
+
+static void check_due_time(uint32_t job, int64_t due_ms)
+{
+    const struct heard *heard = heard_of(job, due_ms);
+    uint32_t attempts = 0;
+    assert_non_null(heard);
+    for (uint32_t i = 0; i < machine.started_count; i++) {
+        if (machine.started[i].job == job && machine.started[i].due_ms == due_ms) {
+            assert_true(machine.started[i].attempt > attempts);
+            attempts = machine.started[i].attempt;
+        }
+    }
+    if (heard->outcome == RUN_SKIPPED)
+        assert_true(attempts == 0 && heard->reason != REASON_NONE);
+    else if (heard->outcome != RUN_LOST)
+        assert_true(attempts > 0);
+    for (const struct heard *again = heard; again < machine.heard + machine.heard_count; again++)
+        if (again->job == job && again->count > 0 && again->first_ms <= due_ms && due_ms <= again->last_ms)
+            assert_int_equal(again->outcome, heard->outcome);
+}
+
+/* With steps back, the schedule has fixed times, which never run twice. */
+static void run_seed(uint64_t seed)
+{
+    enum { JOBS = 3 };
+    const bool steps_back = seed % 2;
+    struct random random;
+    random_seed(&random, seed);
+    machine.outcome_of = fails_each_third;
+    machine.places = 1 + (uint32_t)random_below(&random, 8);
+    for (uint32_t job = 0; job < JOBS; job++) {
+        struct job_copy copy = job_of(job, steps_back ? "1 0 * * *" : EACH_MINUTE);
+        static const char *const fixed[] = {"1 0 * * *",  "8 0 * * *",  "15 0 * * *", "22 0 * * *",
+                                            "29 0 * * *", "36 0 * * *", "43 0 * * *", "50 0 * * *"};
+        for (copy.spec.schedule_count = 1; steps_back && copy.spec.schedule_count < 8; copy.spec.schedule_count++)
+            copy.spec.schedules[copy.spec.schedule_count] = fixed[copy.spec.schedule_count];
+        copy.spec.concurrency = (enum concurrency)random_below(&random, CONCURRENCY_COUNT);
+        copy.spec.missed_policy = (enum missed_policy)random_below(&random, steps_back ? 2 : MISSED_POLICY_COUNT);
+        copy.spec.retry.max_attempts = 1 + (uint32_t)random_below(&random, 2);
+        copy.spread_offset_ms = (int64_t)random_below(&random, 2) * 45 * SECOND;
+        copy.spec.rules.end_ms = AT(60);
+        put(copy);
+    }
+    while (machine.wall_ms < AT(60))
+        do_a_random_thing(&random, steps_back);
+    machine.kill_in = 0;
+    machine.duration_ms = 0;
+    machine.withholds_acks = false;
+    set_link(true);
+    pass(2 * HOUR);
+    for (uint32_t job = 0; job < JOBS; job++)
+        for (int minute = 1; minute < (steps_back ? 51 : 60); minute += steps_back ? 7 : 1)
+            if (!steps_back || heard_of(job, AT(minute)) == NULL || heard_of(job, AT(minute))->outcome != RUN_SKIPPED)
+                check_due_time(job, AT(minute)); /* a time that was dropped is due again after a step back */
+}
+
+static void test_each_due_time_starts_once_or_has_a_reason(void **state)
+{
+    const char *given = getenv("CHRONOS_TEST_SEEDS");
+    const uint64_t seeds = given != NULL ? strtoull(given, NULL, 10) : 12;
+    for (uint64_t seed = 1; seed <= seeds; seed++) {
+        print_message("%llu ", (unsigned long long)seed);
+        run_seed(seed);
+        assert_true(machine_tear_down(state) == 0 && machine_set_up(state) == 0);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_without_copies_no_file_and_no_timer),
+        TEST(test_missed_run_policies_after_a_suspend),
+        TEST(test_pauses_calendars_and_drain_skip_with_their_reason),
+        TEST(test_a_missing_zone_and_new_zone_data),
+        TEST(test_an_edit_catches_nothing_up),
+        TEST(test_spread_and_jitter_survive_a_reboot),
+        TEST(test_reboot_runs_once_in_each_later_boot),
+        TEST(test_clock_set_back_as_in_cron),
+        TEST(test_a_boot_waits_for_a_clock_that_is_behind),
+        TEST(test_concurrency),
+        TEST(test_a_queue_has_a_limit),
+        TEST(test_retries_survive_a_reboot_and_a_cut_attempt_is_lost),
+        TEST(test_nothing_starts_without_the_sync),
+        TEST(test_a_keeper_that_is_killed_after_the_sync_loses_no_run),
+        TEST(test_a_thousand_copies_in_one_second),
+        TEST(test_a_long_backlog_has_each_due_time_once),
+        TEST(test_an_old_failure_stays_whole),
+        TEST(test_output_goes_first),
+        TEST(test_a_drop_tells_the_last_due_time_and_erases_the_job),
+        TEST(test_damaged_files),
+        TEST(test_each_due_time_starts_once_or_has_a_reason),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
