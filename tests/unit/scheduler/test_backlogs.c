@@ -1,5 +1,5 @@
 /* Backlogs: the cluster or a host was away for days, and then the results come in any order.
- * CHRONOS_TEST_HOSTS and CHRONOS_TEST_SEEDS make the cases larger. */
+ * CHRONOS_TEST_FULL and CHRONOS_TEST_SEEDS make the cases larger. */
 #include <stdlib.h>
 
 #include "report_cases.h"
@@ -82,7 +82,7 @@ static uint32_t check_history(struct scene *s, const struct agent *agents, uint3
 static void a_week_without_the_cluster_raises_no_alarm(void **state)
 {
     struct world *w = *state;
-    const uint32_t hosts = size_of("CHRONOS_TEST_HOSTS", 20), singles = hosts > 20 ? WEEK - 8 : 10;
+    const uint32_t hosts = getenv("CHRONOS_TEST_FULL") != NULL ? 1000 : 20, singles = hosts > 20 ? WEEK - 8 : 10;
     struct job_spec spec = hourly_job("*", true);
     struct agent *agents = agents_new(hosts, WEEK);
     world_add_hosts(w, hosts - 6);

@@ -118,7 +118,7 @@ struct scan {
     int64_t due_ms;
     struct host_troubles troubles;
     uint32_t doubtful[HOST_BATCH_MAX], doubtful_count; /* the first hosts without a success for `due_ms` or later */
-    bool lists_doubtful;
+    bool lists_doubtful, lists_unreported;             /* the second: only those that owe a report */
     enum status status;
     struct error *err;
 };
@@ -142,7 +142,8 @@ static bool scan_row(void *arg, struct bytes key, struct bytes row)
         s->troubles.missed_ms = health.missed_ms;
         s->troubles.missed_for = health.missed_for;
     }
-    if (s->lists_doubtful && (has_failed || has_missed || health.ran_ms < s->due_ms))
+    if ((s->lists_doubtful && (has_failed || has_missed || health.ran_ms < s->due_ms)) ||
+        (s->lists_unreported && has_missed && health.missed_for == REASON_NOT_REPORTED))
         s->doubtful[s->doubtful_count++] = (uint32_t)key_number((const uint8_t *)key.data + s->front.size, 4);
     return s->doubtful_count < HOST_BATCH_MAX;
 }
@@ -163,6 +164,26 @@ enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_ms, struc
     struct scan s = {.due_ms = due_ms};
     enum status status = scan_from(a, job, 0, &s);
     *ret = s.troubles;
+    return status;
+}
+
+enum status host_health_find_returned(struct apply *a, uint64_t job, int64_t since_ms, bool *ret)
+{
+    struct state_view view = apply_view(a);
+    struct scan s = {.lists_unreported = true};
+    struct host_row host;
+    uint32_t last = 0;
+    enum status status = STATUS_OK;
+    *ret = false;
+    for (bool has_more = true; has_more && !status && !*ret; has_more = s.doubtful_count == HOST_BATCH_MAX) {
+        status = scan_from(a, job, last + 1, &s);
+        for (uint32_t i = 0; i < s.doubtful_count && !status && !*ret; i++) {
+            last = s.doubtful[i];
+            status = state_get_host(&view, last, &host, a->err);
+            *ret = !status && host.is_up && host.since_ms >= since_ms;
+            status = or_absent(status);
+        }
+    }
     return status;
 }
 

@@ -144,6 +144,8 @@ must_use enum status host_health_report(struct apply *a, uint64_t job, uint32_t 
 must_use enum status host_health_follow(struct rollout *r, const struct host_run *run); /* notes its result, if any */
 /* Forgets the hosts that are removed or no longer match. Those with a success since `due_ms` are not looked at. */
 must_use enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms);
+/* Whether a host that owes a report has come up since that time. */
+must_use enum status host_health_find_returned(struct apply *a, uint64_t job, int64_t since_ms, bool *ret);
 bool host_run_is_missed(const struct host_run *run, const struct host_row *host); /* skipped, and not by plan */
 
 /* --- groups.c --- */

@@ -118,8 +118,10 @@ static enum status has_more_to_come(struct apply *a, uint64_t job, const struct 
     if (a->now_ms - pending->since_ms > PENDING_MAX_MS)
         return STATUS_OK;
     enum status status = has_rows(a, FLEET_LATE, job, ret);
-    return status || *ret || a->now_ms - pending->behind_ms > BEHIND_MAX_MS ? status
-                                                                            : has_rows(a, FLEET_BEHIND, job, ret);
+    if (!status && !*ret && a->now_ms - pending->behind_ms <= BEHIND_MAX_MS)
+        status = has_rows(a, FLEET_BEHIND, job, ret);
+    return status || *ret || pending->due_ms == 0 ? status
+                                                  : host_health_find_returned(a, job, a->wall_ms - BEHIND_MAX_MS, ret);
 }
 
 /* Hosts that return one after the other from the same outage do not each report their healed failure. */
