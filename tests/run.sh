@@ -141,6 +141,8 @@ if [ "$mode" = long ]; then
     export CHRONOS_TEST_SEEDS="${CHRONOS_TEST_SEEDS:-200}"
     suite build -R '^integration\.(laws|store_repair)|^sim\.explore'
     check "simulator with hosts" build/bin/chronos-sim --start 2000000000000 --seconds "$SIM_SECONDS"
+    check "copies of 10,000 hosts" env CHRONOS_TEST_SCALE=full build/tests/test_scheduler_copies
+    check "handovers" build/tests/test_scheduler_copy_histories
     check "masks of 64 MiB" env CHRONOS_TEST_OUTPUT_MIB=64 build/tests/test_run_masker
     check "cost of pauses" env CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 CHRONOS_BUILD="$PWD/build" \
         python3 -B tests/integration/test_pauses_of_teams.py Cost

@@ -180,6 +180,22 @@ static void times_that_the_agent_has_left_run_one_after_the_other(void **state)
     assert_int_equal(w->sent_count, 0);
 }
 
+static void nodes_start_after_the_last_due_time_of_all_hosts(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = create(w, autonomous_job("a", "*", true));
+    spec.rules = (struct job_rules){.is_autonomous = 0};
+    put(w, &spec);
+    world_pass(w, 3 * MINUTE);
+    for (uint32_t host = 1; host <= 6; host++) {
+        assert_int_equal(marks_of(w->f, spec.serial).active, 0);
+        give_back(w, &spec, host, START_MS + (host == 2 ? 2 : 1) * MINUTE);
+    }
+    const struct job_marks marks = marks_of(w->f, spec.serial);
+    assert_int_equal(marks.active, 1);
+    assert_int_equal(need_open_run(w->f, &marks.newest).scheduled_ms, START_MS + 3 * MINUTE);
+}
+
 static void force_and_removal_end_a_handover(void **state)
 {
     struct world *w = *state;
@@ -420,6 +436,38 @@ static void a_host_has_a_limit_of_copies(void **state)
     assert_int_equal(order(w, &all, 1), COPY_ORDER_SEND);
 }
 
+static void the_longest_path_and_text_are_kept(void **state)
+{
+    struct world *w = *state;
+    const struct job_spec spec = create(w, adopted_job("a"));
+    struct copy_adoption adoption = {.job = spec.id, .host = 1};
+    struct copy_confirmation failed = {.job = spec.id, .host = 1, .stage = COPY_FAILED};
+    struct buffer command = command_buffer();
+    memset(adoption.source.path, 'p', COPY_PATH_MAX);
+    memset(failed.text, 't', COPY_TEXT_MAX);
+    copy_adopt_encode(&adoption, 1, &command);
+    OK(apply_and_pass(w, &command));
+    OK(confirm(w, failed));
+    assert_string_equal(copy_of(w, &spec.id, 1).source.path, adoption.source.path);
+    assert_string_equal(copy_of(w, &spec.id, 1).text, failed.text);
+}
+
+static void an_old_dropped_copy_goes_with_the_next_edit(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = numbered_job(w, 1, "web-1", false);
+    put(w, &spec);
+    spec.rules.is_autonomous = 0;
+    put(w, &spec);
+    give_back(w, &spec, 1, 0);
+    w->f->now_ms += INT64_C(24) * HOUR * COPY_DROPPED_KEPT_DAYS;
+    put(w, &spec);
+    assert_stage(w, spec, 1, COPY_DROPPED);
+    w->f->now_ms++;
+    put(w, &spec);
+    assert_stage(w, spec, 1, NO_COPY);
+}
+
 /* Lets the leader work, and checks the size of each step. */
 static void step_in_parts(struct world *w)
 {
@@ -476,6 +524,7 @@ int main(void)
         CASE(edits_and_a_drain_keep_the_copy),
         CASE(another_host_starts_after_the_last_due_time),
         CASE(times_that_the_agent_has_left_run_one_after_the_other),
+        CASE(nodes_start_after_the_last_due_time_of_all_hosts),
         CASE(force_and_removal_end_a_handover),
         CASE(a_replaced_host_leaves_a_tombstone_and_gets_its_jobs_again),
         CASE(a_host_that_was_lost_all_the_time_holds_up_nothing),
@@ -487,6 +536,8 @@ int main(void)
         CASE(after_a_restore_a_newer_copy_stays_until_an_edit),
         CASE(an_outage_is_not_missed),
         CASE(a_host_has_a_limit_of_copies),
+        CASE(the_longest_path_and_text_are_kept),
+        CASE(an_old_dropped_copy_goes_with_the_next_edit),
         cmocka_unit_test(many_hosts_get_their_copies_in_steps),
         CASE(all_copies_and_tombstones_have_limits),
     };

@@ -13,6 +13,8 @@
 #include "base/codec.h"
 #include "base/file.h"
 #include "state/hosts/commands.h"
+#include "state/copies/commands.h"
+#include "state/inventory/inventory.h"
 #include "state/check.h"
 #include "state/snapshot/format.h"
 
@@ -209,6 +211,27 @@ static void fill_hosts(struct fixture *f, const struct placement_node *node)
     assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
 }
 
+/* A copy and an inventory of that host. */
+static void fill_copies(struct fixture *f)
+{
+    const struct inventory_item item = {.id = {{1}}, .entry = {"e", 1}, .place = {"p", 1}};
+    struct inventory_upload *upload =
+        inventory_upload_new(1, (uint8_t[INVENTORY_DIGEST_SIZE]){1}, &item, 1, (struct bytes){NULL, 0});
+    struct buffer command = command_buffer();
+    struct state_view view;
+    bool is_done = false;
+    OK(state_view_begin(f->state, &view, &failure));
+    while (command.size == 0 && !is_done)
+        OK(inventory_upload_next(upload, &view, &command, &is_done, &failure));
+    state_view_end(&view);
+    inventory_upload_free(upload);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
+    command = command_buffer();
+    copy_confirm_encode(&(struct copy_confirmation){.job = {{1}}, .host = 1, .stage = COPY_ACTIVE, .held.version = 1},
+                        1, &command);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
+}
+
 /* Fills every table, also by retention, edits and deletion. */
 static void fill(struct fixture *f)
 {
@@ -259,6 +282,7 @@ static void fill(struct fixture *f)
     fill_level2(f);
     fill_level3(f);
     fill_hosts(f, &node);
+    fill_copies(f);
     for (int table = 0; table < STATE_TABLE_COUNT; table++)
         assert_int_not_equal(count_rows(f, (enum state_table)table), 0);
 }
