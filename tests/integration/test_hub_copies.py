@@ -1,20 +1,26 @@
 # ctest: once
 """The node's side of autonomous jobs and inventories, against chronos-swarm."""
+import signal
+import tempfile
 import time
 import unittest
 from contextlib import contextmanager
+from pathlib import Path
 
 from harness import Node, TestCase, wait_for
 from swarm import Swarm
 from test_hub import LISTENS, log_index, run_on, token
 
 NEVER = "0 0 29 2 *"
+KEYS_LOADED = "keys of secret variables reloaded"
 
 
 class Copies(TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.node = Node(config=LISTENS).start()
+        cls.keys = Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "keys"
+        cls.keys.write_text("11" * 32)
+        cls.node = Node(config=LISTENS + f"secrets: {{key_file: {cls.keys}}}\n").start()
         cls.addClassCleanup(cls.node.close)
 
     @contextmanager
@@ -59,6 +65,22 @@ class Copies(TestCase):
             swarm.event("job", enabled=0)
             self.settled("part")
             self.assertEqual(swarm.reach(jobs=7).counts["jobs"], 7)
+
+    def test_a_secret_that_the_node_cannot_read_does_not_replace_a_copy(self):
+        def use_keys(*keys):
+            self.keys.write_text("\n".join(key * 32 for key in keys))
+            loads = self.node.log().count(KEYS_LOADED)
+            self.node.process.send_signal(signal.SIGHUP)
+            wait_for(lambda: self.node.log().count(KEYS_LOADED) > loads, "the node to load the keys")
+        self.node.put("/api/v1/variables/SEALED", {"value": "s3cret", "secret": True})
+        with self.swarm("sealed") as swarm:
+            self.job("sealed", env={"SEALED": "${var:SEALED}"})
+            swarm.event("job", variable="s3cret")
+            self.addCleanup(use_keys, "11")
+            use_keys("22")
+            self.node.patch("/api/v1/hosts/sealed-1", {"draining": True})
+            self.assertIn("cannot read the variable SEALED", wait_for(lambda: self.copies("sealed")[0]["detail"], "the failure"))
+            self.assertEqual(swarm.reach(jobs=1).counts["jobs"], 1)
 
     def test_an_unchanged_host_costs_only_its_presence(self):
         with self.swarm("same", entries=1000) as swarm:
@@ -126,6 +148,10 @@ class Copies(TestCase):
         with self.swarm("long", once=True) as swarm:
             swarm.order("invent 2049")
             swarm.event("refusal", code="protocol")
+        with self.swarm("many", once=True) as swarm:
+            job = self.job("many")["id"]
+            swarm.order("\n".join(f"due start {job} {due_ms}" for due_ms in range(1, 4098)))
+            swarm.event("refusal", code="busy")
         with self.swarm("calm"), self.swarm("ranges") as ranges, self.swarm("lists", entries=1) as lists:
             before = log_index(self.node)
             ranges.order("flood ranges"), lists.order("flood inventories")
