@@ -198,7 +198,7 @@ struct link_welcome {
     X(PROTOCOL, 5, "protocol", false)      /* a bad message, or too many */                                            \
     X(TOKEN, 6, "token", true)             /* unknown, expired, used up, revoked; or a local join by another user */   \
     X(NAME, 7, "name", true)               /* not valid, not allowed by the token, or taken */                         \
-    X(UNKNOWN_KEY, 8, "unknown_key", true) /* never joined, replaced, or removed while away. Erase nothing */          \
+    X(UNKNOWN_KEY, 8, "unknown_key", true) /* never joined, or the state has lost the host. Erase nothing */           \
     X(REMOVED, 9, "removed", true)         /* an administrator has removed or replaced this host */                    \
     X(MACHINE, 10, "machine", true)        /* the key belongs to another machine */                                    \
     X(DUPLICATE, 11, "duplicate", false)   /* the key is in use with another boot id, and that link is alive */        \
