@@ -89,8 +89,8 @@ class AutonomousTest(CtlCase):
         self.node.create(name="parent", schedule="@manually", command="true")
         for field, remedy, fields in (
                 ("/autonomous", "placement", {"placement": "any"}),
-                ("/autonomous", '"all": true', {"placement": {"hosts": ["web-*"]}}),
-                ("/autonomous", '"all": true', {"placement": {"hosts": ["web-1", "far"]}}),
+                ("/autonomous", "name one host", {"placement": {"hosts": ["web-*"]}}),
+                ("/autonomous", "name one host", {"placement": {"hosts": ["web-1", "far"]}}),
                 ("/autonomous", "ping", {"ping": {}, "command": None, "placement": None}),
                 ("/locks", "flock", {"locks": ["db"]}),
                 ("/depends_on", "one job", {"depends_on": ["parent"]}),
