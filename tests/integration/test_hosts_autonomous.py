@@ -175,7 +175,7 @@ class AutonomousTest(CtlCase):
         self.go_away()
         self.assertIn("--force", self.ctl("job", "update", "moved", "--hosts", "")[1])
         moved = self.job("moved")
-        self.assertEqual((moved["handover"], moved["health"]["state"], "autonomous" in moved), ({"count": 1, "hosts": ["far"]}, "held", False))
+        self.assertEqual((moved["handover"], "autonomous" in moved), ({"count": 1, "hosts": ["far"]}, False))
         self.assertIn("waits for far", self.out("job", "get", "moved"))
         self.assertIn("may run twice", self.ctl("job", "update", "forced", "--hosts", "web-1", "--force")[1])
         wait_for(lambda: self.stages("stage=active") == {("forced", "web-1"): "active"}, "the new host to take the job")

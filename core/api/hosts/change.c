@@ -41,6 +41,8 @@ static void on_applied(struct operation *operation, const struct outcome *outcom
     struct error err;
     buffer_init(&body, API_ANSWER_MAX);
     enum status status = operation_check(outcome, type->refusal, &err);
+    if (status == STATUS_CONFLICT && type->is_done_if_conflict)
+        status = STATUS_OK;
     if (status == STATUS_STALE || status == STATUS_EXISTS ||
         (status == STATUS_VERSION_MISMATCH && !change->has_if_match))
         err.code = STATUS_CONFLICT;

@@ -35,7 +35,8 @@ struct host_change_type {
     enum status (*answer)(const struct host_change *change, struct state_view *view, struct buffer *out,
                           struct error *err);
     int http_status;
-    const char *refusal; /* the message if apply refuses the command */
+    const char *refusal;      /* the message if apply refuses the command */
+    bool is_done_if_conflict; /* CONFLICT from apply means that nothing was left to do */
 };
 
 /* The handler of routes whose `data` is a host_change_type. */

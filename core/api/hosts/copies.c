@@ -28,10 +28,16 @@ const struct host_entry *copy_host(const struct api *api, const struct copy_entr
     return map_get(&api->indexes.hosts.entries, &copy->host, sizeof copy->host);
 }
 
+enum copy_stage copy_shown_stage(const struct copy_basis *basis, const struct copy_entry *copy)
+{
+    return copy->stage != COPY_DROPPED && copy->epoch < basis->all.dropped_epoch ? COPY_DROPPING : copy->stage;
+}
+
 bool copy_lags(const struct copy_basis *basis, const struct copy_entry *copy, const struct host_entry *host)
 {
-    if (copy->stage != COPY_ACTIVE && copy->stage != COPY_STOOD_DOWN)
-        return copy->stage == COPY_PENDING || copy->stage == COPY_DROPPING;
+    const enum copy_stage stage = copy_shown_stage(basis, copy);
+    if (stage != COPY_ACTIVE && stage != COPY_STOOD_DOWN)
+        return stage == COPY_PENDING || stage == COPY_DROPPING;
     return copy->stamp != copy_stamp(basis->stamp, copy->epoch, host != NULL && host->is_draining);
 }
 
@@ -116,13 +122,19 @@ void copies_append_counts(const struct api *api, const struct scope *scope, stru
         append_counts(&counts, true, out);
 }
 
+/* Apply marks them as dropping in steps. New copies stay pending during a handover. */
+static bool is_of_old_decider(const struct copy_entry *copy)
+{
+    return copy->stage != COPY_PENDING && copy->stage != COPY_FAILED;
+}
+
 /* Names need no escapes. */
 static void append_handover(const struct api *api, const struct scope *scope, const struct copied_job *job,
                             int64_t count, struct buffer *out)
 {
     buffer_appendf(out, ",\"handover\":{\"count\":%lld,\"hosts\":[", (long long)count);
     for (uint32_t i = 0, shown = 0; job != NULL && i < job->count && shown < NAMES_MAX; i++) {
-        const struct host_entry *host = job->items[i].stage == COPY_DROPPING ? copy_host(api, &job->items[i]) : NULL;
+        const struct host_entry *host = is_of_old_decider(&job->items[i]) ? copy_host(api, &job->items[i]) : NULL;
         if (host != NULL && scope_sees_host(scope, host->scopes))
             buffer_appendf(out, "%s\"%s\"", shown++ > 0 ? "," : "", host->name);
     }

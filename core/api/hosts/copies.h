@@ -13,6 +13,8 @@ struct copy_basis {
 must_use enum status copy_basis_read(const struct api *api, struct state_view *view, const struct id *job,
                                      struct copy_basis *ret, struct error *err);
 const struct host_entry *copy_host(const struct api *api, const struct copy_entry *copy); /* NULL: it is removed */
+/* Dropping as soon as the job is deleted or released; apply changes the rows later, in steps. */
+enum copy_stage copy_shown_stage(const struct copy_basis *basis, const struct copy_entry *copy);
 bool copy_lags(const struct copy_basis *basis, const struct copy_entry *copy, const struct host_entry *host);
 
 struct copy_counts {
@@ -39,7 +41,7 @@ void copies_warn_of_pause(const struct api *api, struct state_view *view, const 
                           struct bytes document, struct job_warnings *warnings);
 
 /* Sets out[i] if hosts have done the work of slots[i], which ascend: one has reported a success, or is absent and has
- * not reported yet, and none has reported a failure. Any thread. */
+ * not reported yet, and none has failed or skipped it. Any thread. */
 must_use enum status copies_find_done(struct state_view *view, const struct id *job, uint64_t serial,
                                       const int64_t *slots, uint32_t count, bool *out, struct error *err);
 

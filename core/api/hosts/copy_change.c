@@ -93,9 +93,13 @@ static enum status build_handover(struct host_change *change, struct state_view 
         status = state_get_job_copies(view, &change->job, &all, err);
     if (status == STATUS_OK)
         status = state_get_spec(view, row.serial, &spec, err);
-    if (status != STATUS_OK || all.counts[COPY_DROPPING] == 0)
+    if (status != STATUS_OK)
         return status;
-    change->removed = (uint32_t)all.counts[COPY_DROPPING];
+    const bool awaits_all =
+        all.handover_ms != 0 || !spec.rules.is_autonomous; /* also those not marked as dropping yet */
+    change->removed = (uint32_t)(awaits_all ? all.awaited : all.counts[COPY_DROPPING]);
+    if (change->removed == 0)
+        return STATUS_OK;
     handover_force_encode(&change->job, change->command);
     audit_order(change, "job.handover", spec.name, "{\"force\":true}");
     return STATUS_OK;
@@ -333,7 +337,8 @@ static const struct host_change_type handover = {.fields = (const char *const[])
                                                  .build = build_handover,
                                                  .answer = answer_order,
                                                  .http_status = 200,
-                                                 .refusal = "the handover has ended meanwhile"};
+                                                 .is_done_if_conflict = true,
+                                                 .refusal = "the job was deleted meanwhile"};
 static const struct host_change_type drop = {.fields = (const char *const[]){"job", "host", "keep_cron_line", NULL},
                                              .build = build_drop,
                                              .answer = answer_order,

@@ -73,8 +73,7 @@ static enum status write_copy(struct listing *listing, const struct id *job, con
     const enum status status = read_row(listing, job, host->serial, (uint64_t)basis->all.serial, &row, &ledger, err);
     if (status != STATUS_OK)
         return status;
-    const struct copy_entry entry = {row.host, (enum copy_stage)row.stage, row.epoch,
-                                     (uint64_t)row.held.stamp};
+    const struct copy_entry entry = {row.host, (enum copy_stage)row.stage, row.epoch, (uint64_t)row.held.stamp};
     if (entry.stage == COPY_DROPPED && !has_ranges)
         return STATUS_NOT_FOUND;
     id_format(JOB_ID_PREFIX, job, id);
@@ -83,7 +82,7 @@ static enum status write_copy(struct listing *listing, const struct id *job, con
     json_member_string(w, "job_name", row.name[0] != '\0' ? row.name : NULL);
     json_member_string(w, "host", host->name);
     json_member_string(w, "host_status", host_state_names[host->state]);
-    json_member_string(w, "stage", copy_stage_name(entry.stage));
+    json_member_string(w, "stage", copy_stage_name(copy_shown_stage(basis, &entry)));
     json_member_time(w, "since", row.since_ms);
     json_member_bool(w, "lags", copy_lags(basis, &entry, host));
     json_member_int(w, "version", row.held.version);
@@ -98,10 +97,11 @@ static enum status write_copy(struct listing *listing, const struct id *job, con
 
 /* --- pages --- */
 
-/* NULL: the copy is not listed. */
+/* NULL: the copy is not listed. Any stage may turn out to be dropping. */
 static const struct host_entry *select_copy(const struct listing *listing, const struct copy_entry *copy)
 {
-    const struct host_entry *host = (listing->stages & 1U << copy->stage) != 0 ? copy_host(listing->api, copy) : NULL;
+    const struct host_entry *host =
+        (listing->stages & (1U << copy->stage | 1U << COPY_DROPPING)) != 0 ? copy_host(listing->api, copy) : NULL;
     return host != NULL && (host->is_absent || !listing->only_absent) &&
                    scope_sees_host(&listing->api->caller.scope, host->scopes)
                ? host
@@ -132,7 +132,8 @@ static enum status list_job(struct listing *listing, const struct copied_job *jo
             continue;
         if (!is_open && !(is_open = open_job(listing, &job->id, &basis, &status, err)))
             return status;
-        if (listing->only_lagging && !copy_lags(&basis, &job->items[at], host))
+        if ((listing->stages & 1U << copy_shown_stage(&basis, &job->items[at])) == 0 ||
+            (listing->only_lagging && !copy_lags(&basis, &job->items[at], host)))
             continue;
         if (listing->page.limit == 0) {
             listing->next = (struct position){job->id, host->serial};

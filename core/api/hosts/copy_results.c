@@ -7,7 +7,7 @@
 
 /* How many spans begin at a slot, less those that have ended before it. */
 struct edges {
-    int32_t done, failed;
+    int32_t done, undone;
 };
 
 struct search {
@@ -33,8 +33,8 @@ static uint32_t seek(const struct search *search, int64_t after_ms)
 static void add_span(const struct search *search, int64_t after_ms, int64_t last_ms, bool is_done)
 {
     struct edges *begin = &search->edges[seek(search, after_ms)], *end = &search->edges[seek(search, last_ms)];
-    ++*(is_done ? &begin->done : &begin->failed);
-    --*(is_done ? &end->done : &end->failed);
+    ++*(is_done ? &begin->done : &begin->undone);
+    --*(is_done ? &end->done : &end->undone);
 }
 
 static enum status add_host(const struct search *search, struct state_view *view, uint64_t serial,
@@ -47,8 +47,7 @@ static enum status add_host(const struct search *search, struct state_view *view
         return status;
     for (const struct result_range *range = ledger.ranges; range < ledger.ranges + ledger.count; range++) {
         const bool has_success = range->count > range->failed + range->skipped; /* a mixed one does not say where */
-        if (has_success || range->failed > 0)
-            add_span(search, range->first_ms - 1, range->last_ms, has_success);
+        add_span(search, range->first_ms - 1, range->last_ms, has_success);
     }
     if (copy->stage != COPY_ACTIVE && copy->stage != COPY_DROPPING)
         return STATUS_OK;
@@ -71,8 +70,8 @@ enum status copies_find_done(struct state_view *view, const struct id *job, uint
         status = add_host(&search, view, serial, &copy, err);
     for (uint32_t i = 0; i < count; i++) {
         open.done += search.edges[i].done;
-        open.failed += search.edges[i].failed;
-        out[i] = open.done > 0 && open.failed == 0;
+        open.undone += search.edges[i].undone;
+        out[i] = open.done > 0 && open.undone == 0;
     }
     free(search.edges);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;

@@ -412,11 +412,15 @@ static const struct host_query_type history = {(const char *const[]){"status", "
                                                host_class_names, 'I', false, read_history};
 static const struct host_query_type grid = {.known = (const char *const[]){"names", NULL}, .read = read_grid};
 static const struct host_query_type groups = {.known = (const char *const[]){"hosts", NULL}, .read = read_groups};
-static const struct host_change_type pausing = {NULL, NULL, build_pause, answer_run, 200, "the run has already ended"};
-static const struct host_change_type resuming = {NULL,       NULL, build_resume,
-                                                 answer_run, 200,  "the run has already ended"};
+static const struct host_change_type pausing = {
+    .build = build_pause, .answer = answer_run, .http_status = 200, .refusal = "the run has already ended"};
+static const struct host_change_type resuming = {
+    .build = build_resume, .answer = answer_run, .http_status = 200, .refusal = "the run has already ended"};
 static const struct host_change_type giving_up = {
-    NULL, NULL, build_give_up, answer_run, 200, "the run does not wait for this host: it is neither lost nor absent"};
+    .build = build_give_up,
+    .answer = answer_run,
+    .http_status = 200,
+    .refusal = "the run does not wait for this host: it is neither lost nor absent"};
 
 const struct route host_run_routes[] = {
     {METHOD_GET, "/api/v1/hosts/:host/runs", host_query_handle, ROLE_VIEWER, &history},
