@@ -145,6 +145,13 @@ class Fleet(CtlCase):
         self.assertEqual(self.node.post("/api/v1/cron/release", {"jobs": ["plain"]}).status, 409)
         self.node.delete("/api/v1/jobs/plain")
 
+    def test_only_administrators(self):
+        editor = {"Authorization": "Bearer " + self.node.post("/api/v1/tokens", {"name": "editor", "role": "editor"}).json["token"]}
+        for path in ("entries", "entries/" + self.entries()[0]["id"], "notes", "jobs"):
+            self.assertEqual(self.node.request("GET", f"/api/v1/cron/{path}", None, editor).status, 403, path)
+        for path in ("adopt", "release"):
+            self.assertEqual(self.node.request("POST", f"/api/v1/cron/{path}?dry_run=true", {"all": True}, editor).status, 403, path)
+
     def test_a_full_host(self):
         """With CHRONOS_TEST_SCALE=full it has 10,000 lines, and adopts and releases 1,000."""
         files = 20 if IS_FULL else 3
@@ -206,6 +213,10 @@ class Fleet(CtlCase):
         wait_for(lambda: self.node.get("/api/v1/hosts/away").json["status"] != "up", "the host to be away")
         name = self.plan(entries=[entry["id"]])["entries"][0]["job"]["name"]
         self.node.create(name=name, schedule="@manually", command="true")
+        second = entry["id"].replace("_", "-")
+        self.node.create(name=second, schedule="@manually", command="true")
+        self.assertRegex(self.ctl("cron", "adopt", entry["id"], "--yes", code=REFUSED)[1], f"not adopted: .*{second}")
+        self.node.delete(f"/api/v1/jobs/{second}")
         edited.process.send_signal(signal.SIGSTOP)  # so that it does not see the edit before the order
         edited.write("gone", "# edited\n0 1 * * * {user} gone\n")
         self.assertIn("have the order", self.out("cron", "adopt", entry["id"], "--yes", "--wait", "0s"))

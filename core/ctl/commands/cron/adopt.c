@@ -194,7 +194,7 @@ static int await_plan(struct invocation *invocation, const cJSON *preview, cJSON
     FOR_EACH_IN(entry, preview, "entries")
         if (code == EXIT_CODE_OK && !await_entry(jobs, entry, cron_with_id_of(&afterwards, entry)))
             has_all_jobs = false;
-    if (code == EXIT_CODE_OK)
+    if (code == EXIT_CODE_OK && (jobs->child != NULL || invocation->format != FORMAT_TABLE))
         code = cron_wait(invocation, jobs, true, plan);
     map_deinit(&afterwards);
     cJSON_Delete(jobs);
