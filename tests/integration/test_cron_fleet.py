@@ -34,7 +34,7 @@ class Host(Agent):
 
     def write(self, file, text):
         path = self.root / "etc/cron.d" / file
-        path.write_text(text.format(user=USER, secret=SECRET + self.name))
+        path.write_text('MAILTO=""\n' + text.format(user=USER, secret=SECRET + self.name))
         path.chmod(0o644)
 
     def files(self):
@@ -87,7 +87,7 @@ class Fleet(CtlCase):
 
     def test_list(self):
         common, twin, clean, odd, old = self.entries()
-        self.assertEqual([(g["status"], g["hosts"], g["path"], g["line"]) for g in common["groups"]], [("adoptable", ["web-1", "web-2"], "/etc/cron.d/backup", 1)])
+        self.assertEqual([(g["status"], g["hosts"], g["path"], g["line"]) for g in common["groups"]], [("adoptable", ["web-1", "web-2"], "/etc/cron.d/backup", 2)])
         self.assertEqual(len(common["next"]), 3)
         self.assertEqual(twin["differs"], {"from": common["id"], "hosts": 2, "in": ["schedule"]})
         self.assertEqual([entry for entry in (common, clean, odd, old) if "differs" in entry], [])
@@ -181,7 +181,7 @@ class Fleet(CtlCase):
         self.assertIn("chronos agent join", self.follow("1. Join the machines"))
         self.assertIn("web-[1-3]", self.follow("2. See what is scheduled"))
         self.assertIn("Adopted 1 line on 1 host.", self.follow("3. Adopt one line on one host", "--yes"))
-        self.assertRegex(self.web[0].files()["backup"], r"^#chronos:job_\w+: 0 4")
+        self.assertRegex(self.web[0].files()["backup"], r"\n#chronos:job_\w+: 0 4")
         self.assertEqual(self.web[1].files(), before[1])
         request = {"all": True, "digest": self.plan(all=True)["digest"]}
         out = self.follow("4. Adopt the rest", "--yes")
