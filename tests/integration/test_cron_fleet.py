@@ -89,6 +89,7 @@ class Fleet(CtlCase):
         common, twin, clean, odd, old = self.entries()
         self.assertEqual([(g["status"], g["hosts"], g["path"], g["line"]) for g in common["groups"]], [("adoptable", ["web-1", "web-2"], "/etc/cron.d/backup", 2)])
         self.assertEqual(len(common["next"]), 3)
+        self.assertIn("04:00", common["schedule_description"])
         self.assertEqual(twin["differs"], {"from": common["id"], "hosts": 2, "in": ["schedule"]})
         self.assertEqual([entry for entry in (common, clean, odd, old) if "differs" in entry], [])
         self.assertEqual((clean["count"], clean["env"]["DB_PASSWORD"]), (3, "${cron:DB_PASSWORD}"))

@@ -60,6 +60,16 @@ bool cron_entry_is_wanted(const struct cron_request *r)
 
 /* --- writing --- */
 
+static void write_description(struct json_writer *w, const struct schedule *schedule)
+{
+    struct buffer words;
+    buffer_init(&words, CRON_ENTRY_SIZE_MAX);
+    if (schedule != NULL)
+        schedule_describe(schedule, &words);
+    json_member_string(w, "schedule_description", words.size > 0 ? words.data : "");
+    buffer_deinit(&words);
+}
+
 /* There are none if this node lacks the zone. */
 static void write_next(struct cron_request *r)
 {
@@ -76,6 +86,7 @@ static void write_next(struct cron_request *r)
         for (int i = 0; i < NEXT_TIMES && schedule_next(schedule, at_ms, &at_ms); i++)
             json_time(&r->w, at_ms);
     json_array_end(&r->w);
+    write_description(&r->w, schedule);
     schedule_free(schedule);
 }
 

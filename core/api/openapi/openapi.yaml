@@ -1424,6 +1424,7 @@ types:
     kind: crontab|timer|anacron|script
     cron: debian|cronie or null
     schedule: text - as written
+    schedule_description: text - empty if it has no fixed times
     timezone: text
     next: list of time
     user: text
