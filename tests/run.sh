@@ -150,6 +150,9 @@ if [ "$mode" = long ]; then
         python3 -B tests/integration/test_loop.py
     check "a host with 10,000 crontab lines" env CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 CHRONOS_BUILD="$PWD/build" \
         python3 -B tests/integration/test_cron_fleet.py -k full
+    check "autonomous jobs with faults" build/tests/test_agent_copies
+    check "1,000 autonomous jobs in one second" env CHRONOS_TEST_COPIES=1000 CHRONOS_BUILD="$PWD/build" \
+        python3 -B tests/integration/test_autonomous.py -k many
     check "Docker and a registry" env CHRONOS_BUILD="$PWD/build" python3 -B tests/docker/test_docker.py
     check "disasters" python3 -B tests/integration/faults/run.py --all --fault disasters --minutes 5
     for backend in lmdb sqlite; do

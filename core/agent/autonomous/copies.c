@@ -211,7 +211,8 @@ enum status copies_put(struct copies *copies, const struct link_order *order, st
     const bool is_new = copy == NULL;
     if (is_new && add_copy(copies, &order->job, &copy, err) != STATUS_OK)
         return err->code;
-    catch_up(copies, copy);
+    if (!is_new)
+        catch_up(copies, copy);
     if (store_job(copies, copy, order, err) != STATUS_OK) {
         if (is_new)
             remove_copy(copies, copy);

@@ -187,8 +187,9 @@ static void decide_reboot(struct deciding *deciding)
 {
     struct copy *copy = deciding->copy;
     const struct job_spec *spec = &copy->job->spec;
-    const int64_t now_ms = deciding->copies->now_ms, due_ms = now_ms + (now_ms == copy->last_due_ms);
-    int64_t ignored;
+    int64_t ignored, due_ms = deciding->copies->now_ms;
+    while (due_ms == copy->last_due_ms || due_ms % 1000 == 0)
+        due_ms++; /* the cluster tells a boot from a time of cron by its milliseconds */
     if (!schedule_has_reboot(copy->timetable.schedule) || !spec->enabled || due_ms < spec->rules.start_ms ||
         (spec->rules.end_ms > 0 && due_ms >= spec->rules.end_ms) || copy->kept.stage == KEPT_TO_ADOPT ||
         copy->kept.stage == KEPT_FAILED)

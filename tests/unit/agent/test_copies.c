@@ -165,7 +165,7 @@ static void test_reboot_runs_once_in_each_later_boot(void **state)
     restart(MINUTE);
     pass(MINUTE);
     assert_int_equal(machine.started_count, 1);
-    assert_ended(1, AT(3), RUN_SUCCESS, REASON_NONE);
+    assert_ended(1, AT(3) + 1, RUN_SUCCESS, REASON_NONE);
 }
 
 /* --- the clock --- */
