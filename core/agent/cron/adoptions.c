@@ -132,13 +132,6 @@ void adoptions_release(struct adoptions *adoptions, const struct id *job, bool r
         release(adoptions, adoption, restores_line);
 }
 
-void adoptions_release_all(struct adoptions *adoptions, bool takes_strays)
-{
-    (void)takes_strays;
-    for (size_t i = 0; i < ledger_count(&adoptions->ledger); i++)
-        release(adoptions, ledger_at(&adoptions->ledger, i), true);
-}
-
 void adoptions_forget(struct adoptions *adoptions, const struct id *job)
 {
     struct adoption *adoption = ledger_find(&adoptions->ledger, job);

@@ -65,14 +65,8 @@ must_use enum status adoptions_order(struct adoptions *adoptions, const struct a
                                      struct error *err);
 /* Leads to RELEASED, at once if no line has to be restored; NONE stays. Keep the copy running until then. */
 void adoptions_release(struct adoptions *adoptions, const struct id *job, bool restores_line);
-/* Releases all jobs. With `takes_strays`, also restores marked lines of jobs that this agent does not know. */
-void adoptions_release_all(struct adoptions *adoptions, bool takes_strays);
 /* When the copy is erased. The stage becomes NONE; a release that is under way continues. */
 void adoptions_forget(struct adoptions *adoptions, const struct id *job);
-
-/* Whether the agent may start the job now: reads the crontab, and may change the stage. Call it for each due time
- * after `since_ms`. CONFLICT, with the reason: skip that due time. */
-must_use enum status adoptions_check(struct adoptions *adoptions, const struct id *job, struct error *err);
 
 /* Starting an attempt of any job, also an assigned one:
  *
@@ -84,7 +78,8 @@ must_use enum status adoptions_check(struct adoptions *adoptions, const struct i
  *         adopted_start_deinit(&start);
  *     }
  *
- * For an adopted job it checks as adoptions_check does, and fills in ${cron:...} from the crontab, as secrets. */
+ * For an adopted job it reads the crontab, may change the stage, and fills in ${cron:...} as secrets. CONFLICT, with
+ * the reason: the line is not this job's; skip the due time. */
 struct adopted_start {
     bool is_adopted, is_system_line;
     struct run_assignment assignment;

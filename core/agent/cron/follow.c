@@ -110,7 +110,7 @@ void follow_file(struct adoptions *adoptions, struct adoption *adoption)
 static enum status check(struct adoptions *adoptions, struct adoption *adoption, struct place *ret, struct error *err)
 {
     char text[ADOPTION_TEXT_SIZE];
-    const enum adoption_stage stage = adoption != NULL ? adoption->state.stage : ADOPTION_NONE;
+    const enum adoption_stage stage = adoption->state.stage;
     if (stage != ADOPTION_ACTIVE && stage != ADOPTION_RELEASING && stage != ADOPTION_STOOD_DOWN)
         return error_set(err, STATUS_CONFLICT, "the line of this job is not adopted on this host");
     if (find_place(adoptions, adoption, ret, err) != STATUS_OK)
@@ -120,12 +120,6 @@ static enum status check(struct adoptions *adoptions, struct adoption *adoption,
         return STATUS_OK;
     describe_loss(adoption, ret, text);
     return error_set(err, STATUS_CONFLICT, "%s", text);
-}
-
-enum status adoptions_check(struct adoptions *adoptions, const struct id *job, struct error *err)
-{
-    struct place place;
-    return check(adoptions, ledger_find(&adoptions->ledger, job), &place, err);
 }
 
 static enum status prepare(struct adoptions *adoptions, struct adoption *adoption, struct adopted_start *start,

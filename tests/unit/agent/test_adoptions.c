@@ -125,6 +125,22 @@ static void order(const struct id *job, int index)
     assert_int_equal(try_order(job, index, NULL), STATUS_OK);
 }
 
+static enum status prepare(const char *config, int64_t due_ms, struct adopted_start *ret)
+{
+    const struct run_assignment assignment = {
+        .job_id = job_1, .trigger = TRIGGER_SCHEDULE, .scheduled_ms = due_ms, .config = {config, strlen(config)}};
+    return adoptions_prepare(adoptions, &assignment, ret, &err);
+}
+
+static enum status try_start(void)
+{
+    struct adopted_start start;
+    const enum status status = prepare("{}", now_ms + 1, &start);
+    if (status == STATUS_OK)
+        adopted_start_deinit(&start);
+    return status;
+}
+
 static void adopt_first(void)
 {
     order(&job_1, 0);
@@ -183,7 +199,7 @@ static void lines_change_hands_between_seconds_10_and_45(void **state)
 
     adoptions_release(adoptions, &job_1, true);
     work_at(1, 50);
-    assert_int_equal(adoptions_check(adoptions, &job_1, &err), STATUS_OK);
+    assert_int_equal(try_start(), STATUS_OK);
     work_at(2, 44);
     expect_text(HEAD FIRST MARK_2 SECOND);
     expect_stage(&job_1, ADOPTION_RELEASED, "");
@@ -249,7 +265,7 @@ static void expect_refusal(int index, const char *path, const char *reason)
     now_ms += HANDOVER_MINUTE_MS;
     work_at((int)((now_ms - MINUTE_MS) / HANDOVER_MINUTE_MS), 20);
     expect_stage(&job_1, ADOPTION_FAILED, reason);
-    assert_int_equal(adoptions_check(adoptions, &job_1, &err), STATUS_CONFLICT);
+    assert_int_equal(try_start(), STATUS_CONFLICT);
 }
 
 static void the_host_has_the_last_word(void **state)
@@ -337,7 +353,7 @@ static void a_failed_write_leaves_the_line_where_it_is(void **state)
     adoptions_release(adoptions, &job_1, true);
     work_without_space(1);
     expect_stage(&job_1, ADOPTION_RELEASING, "cannot write the new file");
-    assert_int_equal(adoptions_check(adoptions, &job_1, &err), STATUS_OK);
+    assert_int_equal(try_start(), STATUS_OK);
     work_at(2, 10);
     expect_text(TEXT);
 }
@@ -364,14 +380,28 @@ static void a_job_stands_down_and_continues(void **state)
     adopt_first();
     for (int i = 0; i < 3; i++) {
         put(TAB, HEAD MARK_1 FIRST SECOND);
-        assert_int_equal(adoptions_check(adoptions, &job_1, &err), STATUS_OK);
+        assert_int_equal(try_start(), STATUS_OK);
         put(TAB, texts[i]);
-        assert_int_equal(adoptions_check(adoptions, &job_1, &err), STATUS_CONFLICT);
+        assert_int_equal(try_start(), STATUS_CONFLICT);
         expect_stage(&job_1, ADOPTION_STOOD_DOWN, reasons[i]);
     }
     adoptions_release(adoptions, &job_1, true);
     work_at(1, 20);
     expect_text(HEAD SECOND FIRST);
+}
+
+static void only_a_new_preview_takes_a_line_again(void **state)
+{
+    (void)state;
+    adopt_first();
+    put(TAB, TEXT);
+    work_at(1, 20);
+    assert_int_equal(adoptions_order(adoptions, &(struct adoption_order){.job = job_1, .path = TAB}, &err), STATUS_OK);
+    work_at(2, 20);
+    expect_stage(&job_1, ADOPTION_STOOD_DOWN, "is back");
+    order(&job_1, 0);
+    work_at(3, 20);
+    expect_text(HEAD MARK_1 FIRST SECOND);
 }
 
 static void a_marker_that_an_editor_brings_back_goes_again(void **state)
@@ -388,13 +418,6 @@ static void a_marker_that_an_editor_brings_back_goes_again(void **state)
 }
 
 /* --- starts --- */
-
-static enum status prepare(const char *config, int64_t due_ms, struct adopted_start *ret)
-{
-    const struct run_assignment assignment = {
-        .job_id = job_1, .trigger = TRIGGER_SCHEDULE, .scheduled_ms = due_ms, .config = {config, strlen(config)}};
-    return adoptions_prepare(adoptions, &assignment, ret, &err);
-}
 
 static void a_start_gets_the_secrets_of_its_line(void **state)
 {
@@ -429,6 +452,7 @@ int main(void)
         CASE(a_failed_write_leaves_the_line_where_it_is),
         CASE(the_records_have_a_limit),
         CASE(a_job_stands_down_and_continues),
+        CASE(only_a_new_preview_takes_a_line_again),
         CASE(a_marker_that_an_editor_brings_back_goes_again),
         CASE(a_start_gets_the_secrets_of_its_line),
     };
