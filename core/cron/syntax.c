@@ -69,6 +69,18 @@ static bool lacks_value(const char *line)
     return value[strspn(value, BLANKS "\r")] == '\0';
 }
 
+/* Debian's cron trims the text between the quotes again; cronie does not. */
+static void keep_quoted(const char *line, struct buffer *value)
+{
+    const char *at = strchr(line, '=') + 1;
+    at += strspn(at, BLANKS);
+    const char *end = *at == '"' || *at == '\'' ? strchr(at + 1, *at) : NULL;
+    if (end == NULL)
+        return;
+    buffer_clear(value);
+    buffer_append(value, at + 1, (size_t)(end - at - 1));
+}
+
 static void classify(bool is_cronie, const char *owner, struct cron_syntax *syntax)
 {
     const char *text = cron_text_of(&syntax->text), *at = text + strspn(text, BLANKS);
@@ -82,6 +94,8 @@ static void classify(bool is_cronie, const char *owner, struct cron_syntax *synt
             syntax->kind = CRON_SYNTAX_ENTRY;
     } else if (is_cronie || !lacks_value(at)) {
         syntax->kind = CRON_SYNTAX_VARIABLE;
+        if (is_cronie)
+            keep_quoted(at, &syntax->value);
         if (!is_cronie && strlen(at) > CRON_DEBIAN_LINE_MAX) /* cron cuts it */
             syntax->obstacle = CRON_OBSTACLE_SIZE;
     }

@@ -149,6 +149,8 @@ static void the_job_does_what_cron_does(void **state)
                "\"command\":\"a\\\\b %d\",\"stdin\":\"x\\ny\\n\"");
     expect_job(CRON_FLAVOUR_CRONIE, zoned, "\"timezone\":\"UTC\"");
     expect_job(CRON_FLAVOUR_CRONIE, zoned, "\"command\":\"a\\\\\\\\b %d\"");
+    expect_job(CRON_FLAVOUR_DEBIAN, "A = 'x '\n@daily x\n", "\"A\":\"x\"");
+    expect_job(CRON_FLAVOUR_CRONIE, "A = 'x '\n@daily x\n", "\"A\":\"x \"");
     expect_job(CRON_FLAVOUR_DEBIAN, "SHELL=/bin/bash\nHOME=/srv\nLOGNAME=x\nDB_PASS=a\n@reboot echo ${env:A}\n",
                "\"argv\":[\"/bin/bash\",\"-c\",\"echo $${env:A}\"],\"cwd\":\"/srv\",\"env\":{\"DB_PASS\":"
                "\"${cron:DB_PASS}\",\"HOME\":\"/srv\",\"PATH\":\"/bin\",\"SHELL\":\"/bin/bash\"}");
