@@ -158,6 +158,10 @@ if [ "$mode" = long ]; then
     for backend in lmdb sqlite; do
         check "faults of hosts, $backend" python3 -B tests/integration/faults/run_hosts.py --backend $backend --rounds 4
     done
+    for cron in debian cronie; do
+        check "adoption on twenty hosts, $cron" env CHRONOS_TEST_SCALE=full CHRONOS_TEST_CRON=$cron CHRONOS_TEST_DEADLINE=120 \
+            CHRONOS_BUILD="$PWD/build" python3 -B tests/integration/test_adoption.py
+    done
     check "tools for the peers" sh packaging/install-dependencies.sh long
     for peer in kubernetes/check_migrate integration/keycloak integration/postfix; do
         check "$peer" env CHRONOS_TEST_DEADLINE=120 CHRONOS_BUILD="$PWD/build" python3 -B "tests/$peer.py"

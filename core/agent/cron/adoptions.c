@@ -68,7 +68,8 @@ uint64_t adoptions_changes(const struct adoptions *adoptions)
 struct adoption_state adoptions_look(const struct adoptions *adoptions, const struct id *job)
 {
     const struct adoption *adoption = ledger_find(&adoptions->ledger, job);
-    return adoption != NULL && !adoption->is_forgotten ? adoption->state : (struct adoption_state){ADOPTION_NONE};
+    return adoption != NULL && !adoption->is_forgotten ? adoption->state
+                                                       : (struct adoption_state){.stage = ADOPTION_NONE};
 }
 
 /* False: it is not valid. */
