@@ -371,4 +371,6 @@ def outage(world):
 @operation(0.5, 0.7)
 def restore(world):
     """From a snapshot of this moment: no cluster can know what a receiver was told after its snapshot."""
+    if any(run["status"] not in ENDED and "autonomous" in world.jobs[run["key"]].shown for run in world.runs.values() if run["key"] in world.jobs):
+        raise NothingToDo  # the run stays lost, but its late report counts for the job's health
     world.restore(world.snapshot())
