@@ -202,6 +202,7 @@ static struct form form_of(unsigned type)
     case LINK_JOB:
     case LINK_DROP:
     case LINK_FORGET:
+    case LINK_KEEP:
         return FORM(order);
     case LINK_INVENTORY:
     case LINK_PIECE:

@@ -69,6 +69,7 @@ enum link_type {
     LINK_DROP = 75,    /* order */
     LINK_FORGET = 76,  /* order, with only `job` */
     LINK_ASK = 77,     /* piece, with only `job` and `offset` */
+    LINK_KEEP = 78,    /* order, with only `job` */
 };
 
 struct link_attempt {
