@@ -128,7 +128,7 @@ void backlog_add(struct copies *copies, struct copy *copy, struct due_result res
 {
     result.failed = run_status_is_failure(result.outcome) ? result.count : 0;
     result.skipped = result.outcome == RUN_SKIPPED ? result.count : 0;
-    result.is_live = copies->is_listed && !is_behind(copy);
+    result.is_live = copies->is_listed && !copy->is_withheld && !is_behind(copy);
     copy->has_unsent = true;
     copy_changed(copies, copy);
     if (extend_range(copy, &result))

@@ -98,6 +98,7 @@ struct copy {
     int64_t next_ms; /* the first due time after the mark; INT64_MAX: none */
     /* The link: */
     bool is_told, has_unsent, has_flow;
+    bool is_withheld; /* by KEEP: the cluster does not know the job, so its results wait for JOB or DROP */
     uint32_t unacknowledged;
     uint64_t detail_bytes;
 };

@@ -44,21 +44,27 @@ void reports_settle(struct copies *copies, struct copy *copy, struct due_result 
     result->flow = (struct output_flow){0, 0};
 }
 
+/* All that has no ACK becomes backlog, and is sent again. */
+static void unsend(struct copies *copies, struct copy *copy)
+{
+    copy->has_flow = false;
+    copy->has_unsent = copy->result_count > 0;
+    for (uint32_t i = 0; i < copy->result_count; i++) {
+        reports_settle(copies, copy, &copy->results[i]);
+        copy->results[i].is_live = false;
+    }
+    for (uint32_t i = 0; i < copy->run_count; i++) {
+        copy->runs[i].is_start_sent = false;
+        copy->runs[i].flow = (struct output_flow){0, 0};
+    }
+}
+
 void copies_unlink(struct copies *copies)
 {
     copies->is_linked = copies->is_listed = false;
     for (uint32_t i = 0; i < copies->count; i++) {
-        struct copy *copy = copies->items[i];
-        copy->is_told = copy->has_flow = false;
-        copy->has_unsent = copy->result_count > 0;
-        for (uint32_t k = 0; k < copy->result_count; k++) {
-            reports_settle(copies, copy, &copy->results[k]);
-            copy->results[k].is_live = false;
-        }
-        for (uint32_t k = 0; k < copy->run_count; k++) {
-            copy->runs[k].is_start_sent = false;
-            copy->runs[k].flow = (struct output_flow){0, 0};
-        }
+        unsend(copies, copies->items[i]);
+        copies->items[i]->is_told = copies->items[i]->is_withheld = false;
     }
 }
 
@@ -195,6 +201,8 @@ static bool has_more_after(const struct copy *copy, uint32_t index)
 
 static void tell_results(struct copies *copies, struct copy *copy, bool is_live)
 {
+    if (copy->is_withheld)
+        return;
     for (uint32_t i = 0; i < copy->result_count; i++) {
         struct due_result *result = &copy->results[i];
         if (result->is_sent)
@@ -295,7 +303,7 @@ int64_t reports_work(struct copies *copies)
             tell_results(copies, copies->items[i], true);
     for (uint32_t i = 0; i < copies->count && can_send(copies); i++) {
         struct copy *copy = copies->items[i];
-        for (uint32_t k = 0; k < copy->run_count && can_send(copies); k++)
+        for (uint32_t k = 0; k < copy->run_count && !copy->is_withheld && can_send(copies); k++)
             if (copy->runs[k].phase == DUE_RUNNING)
                 next_ms = time_min(next_ms, follow(copies, copy, &copy->runs[k]));
         if (copy->has_flow)
@@ -377,15 +385,16 @@ static struct kept_copy *take_job(struct copies *copies, const struct link_order
 {
     struct copy *copy;
     struct error err;
-    if (copies_put(copies, order, &copy, &err) == STATUS_OK) {
+    const enum status status = copies_put(copies, order, &copy, &err);
+    if (copy != NULL)
+        copy->is_told = copy->is_withheld = false;
+    if (status == STATUS_OK && copy != NULL) {
         LOG_INFO("autonomous job stored", LOG_STRING("job", copy->name), LOG_U64("version", copy->version));
-        copy->is_told = false;
         return &copy->kept;
     }
     LOG_ERROR("cannot take an autonomous job; the next link tries again", LOG_ERROR_FIELD(&err));
     if (copy != NULL) {
         copy->refused_stamp = order->stamp;
-        copy->is_told = false;
         TEXT_COPY(copy->problem, err.message);
         return NULL;
     }
@@ -403,9 +412,18 @@ static void take_drop(struct copies *copies, const struct link_order *order)
         tell(copies, LINK_COPY, &(struct link_copy){.job = order->job, .stage = LINK_COPY_DROPPED});
         return;
     }
-    copy->is_told = false;
+    copy->is_told = copy->is_withheld = false;
     copy->refused_stamp = 0;
     copy_order(copies, &copy->kept, order->keeps_line ? KEPT_DROP_KEEP_COMMENT : KEPT_DROP_RESTORE_LINE);
+}
+
+static void take_keep(struct copies *copies, const struct id *job)
+{
+    struct copy *copy = (struct copy *)copies_find(copies, job);
+    if (copy == NULL)
+        return;
+    unsend(copies, copy);
+    copy->is_withheld = true;
 }
 
 static void take_forget(struct copies *copies, const struct id *job)
@@ -444,6 +462,8 @@ struct kept_copy *copies_take(struct copies *copies, const struct link_message *
         return take_job(copies, &message->order);
     if (message->type == LINK_DROP)
         take_drop(copies, &message->order);
+    else if (message->type == LINK_KEEP)
+        take_keep(copies, &message->order.job);
     else if (message->type == LINK_FORGET)
         take_forget(copies, &message->order.job);
     else if (message->type == LINK_ACK)

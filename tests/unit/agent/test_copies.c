@@ -375,6 +375,20 @@ static void test_output_goes_first(void **state)
     assert_int_equal(machine.output_received, 100000);
 }
 
+static void test_results_of_an_unknown_job_wait_for_its_import(void **state)
+{
+    const struct job_copy copy = job_of(1, EACH_MINUTE);
+    (void)state;
+    put(copy);
+    machine.withholds_acks = true;
+    pass(MINUTE);
+    send_order(LINK_KEEP, 1);
+    pass(2 * MINUTE);
+    assert_true(machine.started_count == 3 && machine.heard_count == 1);
+    put(copy);
+    assert_true(machine.heard_count == 4 && machine.heard[1].first_ms == AT(1) && machine.heard[3].is_backlog);
+}
+
 /* --- drops and damage --- */
 
 static void test_a_drop_tells_the_last_due_time_and_erases_the_job(void **state)
@@ -537,6 +551,7 @@ int main(void)
         TEST(test_a_long_backlog_has_each_due_time_once),
         TEST(test_an_old_failure_stays_whole),
         TEST(test_output_goes_first),
+        TEST(test_results_of_an_unknown_job_wait_for_its_import),
         TEST(test_a_drop_tells_the_last_due_time_and_erases_the_job),
         TEST(test_damaged_files),
         TEST(test_each_due_time_starts_once_or_has_a_reason),
