@@ -1,8 +1,11 @@
 // Entry of the second script: parts/later.js loads it when somebody opens one of these views.
+export {Adopt} from "./views/adopt.js";
 export {Audit} from "./views/audit.js";
 export {Backfill} from "./views/backfill.js";
 export {Backups} from "./views/backups.js";
 export {Calendar, Calendars} from "./views/calendars.js";
+export {Copies, JobCopies} from "./views/copies.js";
+export {Cron, CronEntry} from "./views/cron.js";
 export {Editor} from "./views/editor.js";
 export {EditHost, Host} from "./views/host.js";
 export {HostTokens, NewHostToken} from "./views/host-tokens.js";

@@ -195,6 +195,7 @@ export function setAway(nodes) {
 export const isAway = (run) => away.size > 0 && run.status === "running" && away.has(run.node_id);
 
 const WAITS = {
+  not_reported: "not reported yet",
   waiting: "waits for the previous run",
   capacity: "waits: no node has a place for it",
   no_node: "waits: no node matches its placement",
@@ -212,6 +213,7 @@ const WAITS = {
   executor_failed: "waits: the plugin that ran it stopped",
 };
 const ENDS = {
+  not_reported: "not reported: a host may have run it",
   overlap: "skipped: the previous run was still running",
   max_concurrent: "skipped: too many runs at once",
   superseded: "skipped: a newer run took its place",
@@ -319,7 +321,7 @@ export function result(run, now) {
 export function sentence(run, now) {
   const words = result(run, now);
   if (isAway(run)) return `${run.job_name} runs on ${run.node_id}, which cannot be reached`;
-  if (/^(paused|running): /.test(words)) return `${run.job_name} is ${words}`;
+  if (/^(paused: |running: |not reported)/.test(words)) return `${run.job_name} is ${words}`;
   if (run.status === "running" && run.started_at) return `${run.job_name} has run for ${about(now - Date.parse(run.started_at))}`;
   return `${run.job_name} ${/^(skipped|cancelled|lost|missed|stopped)/.test(words) ? "was " : ""}${words}`;
 }
@@ -336,7 +338,7 @@ export function owner(run) {
 export function kind(run) {
   if (run.status === "success") return "good";
   if (run.status === "running") return "run";
-  if (run.status === "skipped" && ["catchup_window", "no_node", "capacity", "team_limit", "team_nodes", "parent", "no_host", "host_absent", "rollout_stopped"].includes(run.reason)) return "miss";
+  if (run.status === "skipped" && ["catchup_window", "no_node", "capacity", "team_limit", "team_nodes", "parent", "no_host", "host_absent", "rollout_stopped", "not_reported"].includes(run.reason)) return "miss";
   if (run.status === "unknown") return "miss";
   if (["failed", "timeout", "lost"].includes(run.status)) return "bad";
   return "off";

@@ -2,22 +2,22 @@
 import {h, useState} from "../h.js";
 import {call, together} from "../api.js";
 import {count, some} from "../words.js";
-import {Action, Button, Confirm, explain, say} from "./parts.js";
+import {Action, Button, Confirm, explain, say, sayDisabled} from "./parts.js";
 import {PauseDialog} from "./pauses.js";
 
 const namesOf = (jobs) => jobs.map((job) => job.name);
 
 /** Does the same to many jobs, and says how many took it and which did not. */
-async function toAll(jobs, method, path, done, link) {
+async function toAll(jobs, method, path, done, link, tell = say) {
   const answers = await together(() => Promise.allSettled(jobs.map((job) => call(method, `jobs/${job.id}${path}`))));
   const refused = answers.flatMap((answer, i) => (answer.status === "rejected" ? [{name: jobs[i].name, why: explain(answer.reason)}] : []));
-  if (refused.length === 0) return say(`${count(jobs.length, "job")} ${jobs.length === 1 ? "is" : "are"} ${done}.`, link);
+  if (refused.length === 0) return tell(`${count(jobs.length, "job")} ${jobs.length === 1 ? "is" : "are"} ${done}.`, link);
   const good = jobs.length - refused.length;
-  return say(`${good} of ${count(jobs.length, "job")} ${good === 1 ? "is" : "are"} ${done}. Not ${some(namesOf(refused))}. ${refused[0].name}: ${refused[0].why}`);
+  return tell(`${good} of ${count(jobs.length, "job")} ${good === 1 ? "is" : "are"} ${done}. Not ${some(namesOf(refused))}. ${refused[0].name}: ${refused[0].why}`);
 }
 
 const enableAll = (jobs) => toAll(jobs, "POST", "/enable", "enabled");
-const disableAll = (jobs) => toAll(jobs, "POST", "/disable", "disabled", {text: "Undo", onClick: () => enableAll(jobs.filter((job) => job.enabled))});
+const disableAll = (jobs) => toAll(jobs, "POST", "/disable", "disabled", {text: "Undo", onClick: () => enableAll(jobs.filter((job) => job.enabled))}, (text, link) => sayDisabled(jobs, text, link));
 const startAll = (jobs) => toAll(jobs, "POST", "/trigger", "started");
 const deleteAll = (jobs) => toAll(jobs, "DELETE", "", "deleted");
 
@@ -39,6 +39,7 @@ function Dialog({action, jobs, onDone, onClose}) {
     h(Names, {jobs}),
     h("ul", null,
       h("li", null, "Active runs finish. Waiting runs are cancelled."),
+      jobs.some((job) => job.cron_entry) && h("li", null, "Cron runs the original lines of adopted jobs again."),
       h("li", null, "Jobs and their versions cannot be brought back. Past runs stay in the history for a while."),
     ),
   );

@@ -8,9 +8,9 @@ export const Shape = ({letter}) =>
   h("svg", {className: "shape", viewBox: `0 0 ${UNIT} ${UNIT}`, "aria-hidden": true}, h("path", {className: STATES[letter].name, d: paths(letter, 1)[letter]}));
 
 /**
- * @param {{states: string, names: string[], chosen: string, onChoose: (name: string) => void}} props `states`: one letter of STATES for each host
+ * @param {{states: string, names: string[], chosen: string, onChoose: (name: string) => void, words: (letter: string) => string}} props `states`: one letter of STATES for each host
  */
-export function Grid({states, names, chosen, onChoose}) {
+export function Grid({states, names, chosen, onChoose, words}) {
   const [ref, width] = useWidth();
   const [pointed, setPointed] = useState(null); // by the keys or the mouse
   const help = useId();
@@ -31,7 +31,7 @@ export function Grid({states, names, chosen, onChoose}) {
     if (event.key === "Enter") choose(at);
   };
   return h(Fragment, null,
-    h("p", {className: "pointed", role: "status"}, states[at] ? `${names[at]}: ${STATES[states[at]].text}` : h("span", {className: "quiet"}, "Choose a host to see its output.")),
+    h("p", {className: "pointed", role: "status"}, states[at] ? `${names[at]}: ${words(states[at])}` : h("span", {className: "quiet"}, "Choose a host to see its output.")),
     h("div", {ref, className: "grid", tabIndex: 0, role: "application", "aria-label": "Hosts of this run", "aria-describedby": help, onKeyDown},
       h("svg", {
           width: columns * cell,

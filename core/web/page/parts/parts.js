@@ -78,6 +78,12 @@ export function sayChanged(job, text, link) {
   if (job.placement?.hosts) addRollout(text, `jobs/${job.id}/executions`, () => true);
 }
 
+/** `say` for many jobs that were disabled. */
+export function sayDisabled(jobs, text, link) {
+  say(text, link);
+  addRollout(text, "executions", (run) => jobs.some((job) => job.id === run.job_id));
+}
+
 /** `say` for a pause that has begun, which stops no rollout that a person has started. */
 export function sayPaused(pause, text, link) {
   say(text, link);
@@ -127,13 +133,16 @@ export async function act(method, path, body, done) {
 export const sayStarted = (run) =>
   say(run.status === "skipped" ? `${run.job_name} was not started: ${result(run, now())}.` : `${run.job_name} was started.`, {href: `#/runs/${run.id}`, text: "See the run"});
 
+/** The warnings of an answer, to follow a sentence. */
+export const noted = (answer) => (answer.warnings?.length ? ` Note: ${answer.warnings.join("; ")}.` : "");
+
 export const runNow = (name) => act("POST", `jobs/${name}/trigger`, undefined, sayStarted);
 export const disable = (name) =>
   act("POST", `jobs/${name}/disable`, undefined, (job) =>
-    sayChanged(job, `${name} is disabled. Its schedule starts no run until you enable it.`, {text: "Undo", onClick: () => enable(name)}),
+    sayChanged(job, `${name} is disabled. Its schedule starts no run until you enable it.${noted(job)}`, {text: "Undo", onClick: () => enable(name)}),
   );
 export const enable = (name) =>
-  act("POST", `jobs/${name}/enable`, undefined, (job) => say(`${name} is enabled${job.health?.state === "paused" ? ", but still paused" : ""}.`));
+  act("POST", `jobs/${name}/enable`, undefined, (job) => say(`${name} is enabled${job.health?.state === "paused" ? ", but still paused" : ""}.${noted(job)}`));
 export const cancel = (run) =>
   act("POST", `executions/${run.id}/cancel`, undefined, (answer) =>
     say(answer.status === "cancelled" ? "The run is cancelled." : "The run was asked to end. It is killed if it does not."),

@@ -3,7 +3,7 @@ import {Fragment, h, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {now as clockNow} from "../clock.js";
 import {arePaused, pausedJobs, when} from "../words.js";
-import {act, Action, Confirm, say, sayPaused} from "./parts.js";
+import {act, Action, Confirm, noted, say, sayPaused} from "./parts.js";
 
 const HOUR = 3600000;
 const LENGTHS = [
@@ -54,7 +54,7 @@ export function PauseDialog({which, onBegin = () => {}, onClose}) {
   const begin = () => {
     const until = ms ? new Date(clockNow() + Number(ms)).toISOString() : undefined;
     onBegin();
-    act("POST", "pauses", {...which, until, reason}, (pause) => sayPaused(pause, `${arePaused(pause)} ${pauseTerms(pause, clockNow())}.`, {text: "Undo", onClick: () => resume(pause)}));
+    act("POST", "pauses", {...which, until, reason}, (pause) => sayPaused(pause, `${arePaused(pause)} ${pauseTerms(pause, clockNow())}.${noted(pause)}`, {text: "Undo", onClick: () => resume(pause)}));
   };
   return h(Confirm, {title: `Pause ${pausedJobs(which)}?`, action: which.jobs?.length === 1 ? "Pause it" : "Pause them", otherwise: "Not now", onConfirm: begin, onClose},
     h("p", null, "During a pause, schedules start no run, and due times in the pause are not run later. Active runs finish. You can still trigger jobs."),

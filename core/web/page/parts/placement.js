@@ -3,6 +3,7 @@ import {Fragment, h} from "../h.js";
 import {may} from "../api.js";
 import {labelLines, readLabels, readPlacement, withOption, writePlacement} from "../document.js";
 import {Choice, Field, Names, Parsed} from "./form.js";
+import {Check} from "./parts.js";
 
 const WHERE = [
   ["any", "One of the nodes"],
@@ -22,9 +23,16 @@ const ROLLOUT = [
 
 const optionsOf = (where) => ({hosts: ROLLOUT, host: ROLLOUT.slice(-1)})[where] || [];
 
-const Rollout = ({where, rollout, onChange, errorOf}) =>
+const Autonomous = ({job, setJob, error}) =>
+  h("div", {className: "field"},
+    h(Check, {text: "Autonomous: the host runs it, also without the cluster", checked: Boolean(job.autonomous), onChange: (isOn) => setJob({...job, autonomous: isOn || undefined})}),
+    h("p", {className: error ? "problem" : "quiet"}, error || "It needs one host by its whole name, or each host that matches. It cannot have locks, wait for other jobs, or limit a rollout."),
+  );
+
+/** An autonomous job has only `spread`. Another option stays while it has a value, so that its refusal has a place. */
+const Rollout = ({where, isAutonomous, rollout, onChange, errorOf}) =>
   h("div", {className: "row"},
-    optionsOf(where).map(([name, label, placeholder, help]) =>
+    optionsOf(where).filter(([name]) => !isAutonomous || name === "spread" || rollout?.[name] !== undefined).map(([name, label, placeholder, help]) =>
       h(Field, {key: name, label, placeholder, help, value: rollout?.[name] ?? "", error: errorOf(`rollout/${name}`), onChange: ({target}) => onChange(withOption(rollout, name, target.value))}),
     ),
   );
@@ -38,8 +46,9 @@ export function Placement({job, setJob, errorOf}) {
   const change = (name) => (value) => {
     const next = {...chosen, [name]: value};
     const kept = Object.entries(job.rollout || {}).filter(([option]) => optionsOf(next.where).some(([one]) => one === option));
-    setJob({...job, placement: writePlacement(next), rollout: kept.length > 0 ? Object.fromEntries(kept) : undefined});
+    setJob({...job, placement: writePlacement(next), autonomous: next.where.startsWith("host") ? job.autonomous : undefined, rollout: kept.length > 0 ? Object.fromEntries(kept) : undefined});
   };
+  if (job.cron_entry) return h("p", {className: "field quiet"}, "It runs on each host that has adopted its line. Adopt and release change these hosts.");
   const labels = {toLines: labelLines, fromLines: readLabels};
   return h(Fragment, null,
     h(Choice, {legend: "Runs on", name: "where", options: WHERE, chosen: where, onChange: change("where")}),
@@ -51,6 +60,7 @@ export function Placement({job, setJob, errorOf}) {
       h(Parsed, {...labels, label: "Only hosts that are for this scope", placeholder: "team=web", help: "Only administrators may leave it empty.", value: scope, onChange: change("scope")}),
     isOnHosts && job.executor === "shell" &&
       h(Field, {label: "User on the host", placeholder: "chronos-jobs", help: "The host must allow it.", value: job.config.user || "", onChange: ({target}) => setJob({...job, config: withUser(job.config, target.value)})}),
-    isOnHosts && h(Rollout, {where, rollout: job.rollout, errorOf, onChange: (rollout) => setJob({...job, rollout})}),
+    (isOnHosts || job.autonomous) && h(Autonomous, {job, setJob, error: errorOf("autonomous")}),
+    isOnHosts && h(Rollout, {where, isAutonomous: job.autonomous, rollout: job.rollout, errorOf, onChange: (rollout) => setJob({...job, rollout})}),
   );
 }

@@ -20,15 +20,24 @@ const isOpen = (run) => run.status === "running" || run.status === "pending";
 /** How often the views of a run ask again. They also do when it ends, because this value changes then. */
 export const polling = (run) => ({topics: [], everyMs: isOpen(run) ? POLL_MS : undefined});
 
+const useJob = (run) => useApi(`jobs/${run.job_id}`, {topics: ["job", "cluster"]}).data;
+
+/** Whether the hosts have decided this run by themselves. */
+const isReported = (run, job) => Boolean(job?.autonomous) && run.trigger === "schedule";
+const UNREPORTED = {p: "not reported yet", k: "skipped or not reported"};
+
 /** Pause, resume, and the repetition on the hosts that failed or missed the run. */
 export function RolloutActions({run}) {
   const {id, hosts} = run;
   const [isAsking, setAsking] = useState(false);
+  const job = useJob(run);
   const failed = hosts.failed + hosts.unknown;
   const isMissed = hosts.cancelled > 0 || (hosts.skipped > 0 && MISSED.includes(run.reason));
   const pause = () => act("POST", `executions/${id}/pause`, undefined, () => say("The run is paused. Hosts that have started will finish."));
   const resume = () => act("POST", `executions/${id}/resume`, undefined, () => say("The run continues."));
   const repeat = () => act("POST", `executions/${id}/replay`, {hosts: "failed"}, sayStarted);
+  if (isOpen(run) && isReported(run, job)) return null;
+  if (isOpen(run) && hosts.paused && job?.health.pause && !["manual", "replay"].includes(run.trigger)) return h("a", {className: "button", href: `#/jobs/${job.name}`}, "See the pause that holds it");
   if (isOpen(run)) return h(Action, {primary: hosts.paused, onClick: hosts.paused ? resume : pause}, hosts.paused ? "Resume" : "Pause");
   return (failed > 0 || isMissed) && h(Fragment, null,
     h(Action, {primary: true, onClick: () => setAsking(true)}, failed > 0 ? "Repeat on failed hosts" : "Repeat on hosts that missed it"),
@@ -128,6 +137,8 @@ function useGrid(run) {
 /** `first`: the host that the address names. */
 export function Rollout({run, first, now}) {
   const {states, names} = useGrid(run);
+  const job = useJob(run);
+  const words = (letter) => (isReported(run, job) && UNREPORTED[letter]) || STATES[letter].text;
   const [{host, visit}, setChosen] = useState({host: first, visit: 0});
   const href = (name) => `#/runs/${run.id}?host=${encodeURIComponent(name)}`;
   const choose = (name, event) => {
@@ -141,9 +152,9 @@ export function Rollout({run, first, now}) {
     h("section", null,
       h("h2", null, count(run.hosts.total, "host")),
       h("ul", {className: "legend"},
-        Object.entries(STATES).map(([letter, {name, text}]) => run.hosts[name] > 0 && h("li", {key: letter}, h(Shape, {letter}), `${number(run.hosts[name])} ${text}`)),
+        Object.entries(STATES).map(([letter, {name}]) => run.hosts[name] > 0 && h("li", {key: letter}, h(Shape, {letter}), `${number(run.hosts[name])} ${words(letter)}`)),
       ),
-      h(Grid, {states, names, chosen: host, onChoose: choose}),
+      h(Grid, {states, names, chosen: host, onChoose: choose, words}),
     ),
     host && h(OneHost, {key: host, run, host, visit, now}),
     h(Groups, {run, link}),

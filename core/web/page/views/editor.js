@@ -2,7 +2,7 @@
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, useAccess, useApi} from "../api.js";
 import {after, beyondExit, capital, duration, exactly, field, hasSchedule, kind, plain, result, value, zone, zoneName} from "../words.js";
-import {Action, Button, copy, explain, Mark, NextTimes, sayChanged, useRested, Waiting} from "../parts/parts.js";
+import {Action, Button, copy, explain, Mark, NextTimes, noted, sayChanged, useRested, Waiting} from "../parts/parts.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
 import {Choice, errorAt, Field, Names, Options, Parsed} from "../parts/form.js";
 import {Placement} from "../parts/placement.js";
@@ -76,7 +76,7 @@ function Known({executor}) {
 /** The job with another executor, or with pings in place of one. */
 function withWork({executor, config, ping, ...job}, next) {
   if (next !== PING) return {...job, schedule: job.schedule ?? PRESET, retry_policy: job.retry_policy || RETRY, executor: next, config: {shell: {command: ""}, http: {url: ""}}[next] || {}};
-  const {retry_policy, placement, rollout, locks, ...rest} = job;
+  const {retry_policy, placement, autonomous, rollout, locks, ...rest} = job;
   return {...rest, ping: {grace: "5m"}};
 }
 
@@ -204,7 +204,7 @@ function Some({legend, known, chosen = [], onChange}) {
   );
 }
 
-const MORE = ["tags", "placement", "rollout/", "exclude", "only", "locks", "depends_on", ...CONTROLS.filter((one) => !one.choices).map((one) => one.name)];
+const MORE = ["tags", "placement", "autonomous", "rollout/", "exclude", "only", "locks", "depends_on", ...CONTROLS.filter((one) => !one.choices).map((one) => one.name)];
 
 /** A field that needs no form of its own. The first choice is the default. */
 function Control({control: {name, label, help, choices}, job, set, errorOf}) {
@@ -307,7 +307,7 @@ function Preview({job, written, setJob, meaning, now}) {
         h(Fragment, null,
           h("p", {className: "sentence"}, `${capital(times.description)}, ${zoneName(times.timezone)}.`),
           h(NextTimes, {times: times.next, timezone: times.timezone, now}),
-          times.warnings.map((warning) => h("p", {key: warning, className: "quiet"}, `Note: ${warning}.`)),
+          times.warnings.filter((warning) => !(job.autonomous && warning.includes("autonomous"))).map((warning) => h("p", {key: warning, className: "quiet"}, `Note: ${warning}.`)),
         ),
       job.ping?.every && h("p", {className: "sentence"}, `A ping is due ${job.ping.every} after the last one.`),
       after(job) && h("p", {className: "sentence"}, hasSchedule(job) ? `Also ${after(job)}. For that alone, make the schedule @manually.` : `${capital(after(job))}.`),
@@ -367,7 +367,7 @@ export function Editor({name, query, now}) {
     try {
       const saved = await store(name, from, from === base ? job : {...job, version: from.version});
       forgetDraft(place);
-      sayChanged(saved, `${saved.name} is saved.${saved.warnings?.length ? ` Note: ${saved.warnings.join("; ")}.` : ""}`);
+      sayChanged(saved, `${saved.name} is saved.${noted(saved)}`);
       location.hash = `#/jobs/${saved.name}`;
     } catch (error) {
       if (error.code === "VERSION_MISMATCH") setConflict({base, theirs: await call("GET", `jobs/${name}`)});

@@ -7,6 +7,7 @@ import {errorAt, Lines} from "../parts/form.js";
 import {usePages} from "../parts/pages.js";
 import {act, Action, Confirm, explain, JobLink, Mark, say, Title, Waiting} from "../parts/parts.js";
 import {Table} from "../parts/table.js";
+import {HostCopies} from "./copies.js";
 import {BackToHosts, JoinLine, readScope, SCOPE} from "./host-tokens.js";
 
 const pathOf = (name) => `hosts/${encodeURIComponent(name)}`;
@@ -33,6 +34,7 @@ const facts = (host, now) =>
     ["Connected to", host.node_id],
     ["Joined", `${when(Date.parse(host.joined_at), now)}, ${host.token ? `with the token ${host.token}` : "locally"}`],
     ["Ephemeral", host.ephemeral && "removed an hour after it is lost"],
+    ["Cron", may("administrator") && h("a", {href: `#/cron?host=${host.name}`}, "Its lines and timers")],
     ["Key", h("code", null, host.key)],
   ].filter(([, value]) => value);
 
@@ -55,7 +57,7 @@ function Runs({name, now}) {
   );
 }
 
-function Actions({host: {name, draining, running}, onReplaced}) {
+function Actions({host: {name, draining, running, autonomous_jobs: copies}, onReplaced}) {
   const [asked, setAsked] = useState("");
   const path = pathOf(name);
   const drain = () => act("PATCH", path, {draining: !draining}, () => say(draining ? `${name} gets runs again.` : `${name} gets no new runs. Those that have started will finish.`));
@@ -71,7 +73,7 @@ function Actions({host: {name, draining, running}, onReplaced}) {
     h(Action, {needs: "administrator", onClick: () => (location.hash = `#/hosts/${name}/edit`)}, "Edit"),
     ["Replace", "Remove"].map((verb) => h(Action, {key: verb, needs: "administrator", onClick: () => setAsked(verb)}, verb)),
     ask("Replace", () => act("POST", `${path}/replace`, {}, onReplaced), "You get a token with which one new or reinstalled machine joins under this name.", "The host keeps its tags, its scope and its history."),
-    ask("Remove", remove, ...(running > 0 ? [`It has ${count(running, "open run")}. The cluster will get no result, and a command may go on.`] : []), "Its agent is refused from now on, and it gets no further run.", "To come back, the machine must join with a new token."),
+    ask("Remove", remove, ...(running > 0 ? [`It has ${count(running, "open run")}. The cluster will get no result, and a command may go on.`] : []), ...(copies > 0 ? ["When its agent next calls, it erases its autonomous jobs and gives adopted lines back to cron."] : []), "Its agent is refused from now on, and it gets no further run.", "To come back, the machine must join with a new token."),
   );
 }
 
@@ -84,7 +86,7 @@ export function Host({name, now}) {
     h(Title, {lead: lead(host, now), actions: h(Actions, {host, onReplaced: setToken})}, h(Mark, {of: hostMark(host)}), name),
     token && h("section", null, h(JoinLine, {token, now})),
     h("div", {className: "sides"},
-      h(Runs, {name, now}),
+      h("div", null, host.autonomous_jobs > 0 && h(HostCopies, {name, now}), h(Runs, {name, now})),
       h("section", null, h("h2", null, "Facts"), h("dl", null, facts(host, now).map(([term, value]) => h("div", {key: term}, h("dt", null, term), h("dd", null, value))))),
     ),
   );

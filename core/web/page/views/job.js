@@ -7,9 +7,12 @@ import {Durations} from "../parts/charts.js";
 import {Change} from "../parts/table.js";
 import {act, Action, Button, cancel, Check, Confirm, disable, enable, JobLink, joined, Mark, NextTimes, runNow, say, Title, Waiting} from "../parts/parts.js";
 import {Backfills} from "../parts/backfills.js";
+import {later} from "../parts/later.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
 import {PingUrl} from "../parts/ping.js";
 import {Join} from "../parts/round.js";
+
+const JobCopies = later("JobCopies");
 
 const LIMIT = 100; // runs that the view knows
 const ROWS = 12; // before "Show more"
@@ -190,7 +193,8 @@ function settings(job) {
     job.ping && ["Runs elsewhere and reports to", h(PingUrl, {job})],
     job.ping && ["A ping may be late by", job.ping.grace],
     ...options.map(([name, one]) => [name, code(value(one))]),
-    job.placement && ["Runs on", placement(job.placement)],
+    job.placement && ["Runs on", job.cron_entry ? "each host that has adopted its line" : placement(job.placement)],
+    job.autonomous && ["Autonomous", "The host runs it, also without the cluster"],
     rollout(job.rollout) && ["Rollout", rollout(job.rollout)],
     job.timeout && ["Timeout", job.timeout],
     retry && ["Attempts", retry.max_attempts === 1 ? "1, no further try" : `${retry.max_attempts}, the second ${retry.initial_interval} after the first`],
@@ -255,7 +259,7 @@ function Upcoming({job, now}) {
   if (!hasSchedule(job)) return h("section", null, h("h2", null, "Next run"), h("p", {className: "quiet"}, `${capital(after(job) || "only when triggered")}.`));
   return h("section", null,
     h("h2", null, job.enabled ? "Next five times" : "Next times, once it is enabled"),
-    data?.upcoming.length === 0 && h("p", {className: "quiet"}, after(job) ? `${capital(after(job))}.` : "No run is scheduled."),
+    data?.upcoming.length === 0 && h("p", {className: "quiet"}, after(job) ? `${capital(after(job))}.` : data.at_boot ? "At each boot of a host." : "No run is scheduled."),
     data && h(NextTimes, {times: data.upcoming, timezone: job.timezone, now}),
     h("p", {className: "quiet"}, `${schedule} in ${job.timezone}`),
   );
@@ -307,15 +311,33 @@ function OpenRuns({name, status, now}) {
   );
 }
 
+/** The new decider waits until the old hosts have given up their copies. */
+function Handover({job: {name, handover}}) {
+  const [isAsking, setAsking] = useState(false);
+  const force = () => act("POST", `jobs/${name}/handover`, {force: true}, () => say(`${name} does not wait for its old hosts any more.`));
+  return h("div", {className: "notice"},
+    h("strong", null, `The handover waits for ${count(handover.count, "host")}: `),
+    joined(handover.hosts.map((host) => h("a", {href: `#/hosts/${host}`}, host))),
+    `${handover.count > handover.hosts.length ? " and others" : ""}. Until then, the old copies can still run, and nothing else does. `,
+    h(Action, {needs: "editor", onClick: () => setAsking(true)}, "Force"),
+    isAsking &&
+      h(Confirm, {title: "Stop waiting?", action: "Force the handover", otherwise: "Keep waiting", onConfirm: force, onClose: () => setAsking(false)},
+        h("p", null, "A host that is away keeps running its copy until it is back, so a due time can run twice."),
+      ),
+  );
+}
+
 function Head({job, now}) {
   const {name} = job;
   const pause = usePauses().find((one) => one.id === job.health.pause);
   const [isPausing, setPausing] = useState(false);
   const [isLeaving, setLeaving] = useState(false);
   const [isEnding, setEnding] = useState(false);
+  const [keepsLine, setKeepsLine] = useState(false);
+  const needs = job.cron_entry ? "administrator" : "editor";
   const running = job.open_runs?.running ?? job.running;
   const remove = () =>
-    act("DELETE", `jobs/${name}${isEnding ? "?cancel=true" : ""}`, undefined, () => {
+    act("DELETE", `jobs/${name}?cancel=${isEnding}${keepsLine ? "&keep_cron_line=true" : ""}`, undefined, () => {
       location.hash = "#/jobs";
       say(`${name} is deleted.`);
     });
@@ -323,8 +345,8 @@ function Head({job, now}) {
     !job.quarantined && h(Action, {primary: true, onClick: () => runNow(name)}, "Run now"),
     pause ? h(Resume, {pause, name}) : job.enabled && h(Action, {onClick: () => setPausing(true)}, "Pause"),
     job.enabled ? h(Action, {onClick: () => disable(name)}, "Disable") : h(Action, {onClick: () => enable(name)}, "Enable"),
-    h(Action, {needs: "editor", onClick: () => (location.hash = `#/jobs/${name}/edit`)}, "Edit"),
-    h(Action, {needs: "editor", onClick: () => setLeaving(true)}, "Delete"),
+    h(Action, {needs, onClick: () => (location.hash = `#/jobs/${name}/edit`)}, "Edit"),
+    h(Action, {needs, onClick: () => setLeaving(true)}, "Delete"),
   );
   return h(Fragment, null,
     h(Title, {actions, lead: h(Lead, {job, pause, now}), below: h(Evidence, {job})}, name),
@@ -334,15 +356,18 @@ function Head({job, now}) {
         h("ul", null,
           h("li", null, running ? `${count(running, "active run")} will finish.` : "It has no active run."),
           h("li", null, "It runs at no further time. Runs that wait are cancelled."),
+          job.autonomous && h("li", null, "A host that is away keeps running it until it is back."),
+          job.cron_entry && h("li", null, keepsLine ? "Its crontab line stays a comment." : "Cron runs the original line again."),
           h("li", null, "The job and its versions cannot be brought back. Its past runs stay in the history for a while."),
         ),
+        job.cron_entry && h(Check, {text: "Leave the line a comment, so that nothing runs", checked: keepsLine, onChange: setKeepsLine}),
         job.running > 0 && h(Check, {text: "Also cancel active runs", checked: isEnding, onChange: setEnding}),
       ),
   );
 }
 
 export function Job({name, query, now}) {
-  const {data: job, error} = useApi(`jobs/${name}?overview=true`, {topics: ["job", "run", "cluster"]});
+  const {data: job, error} = useApi(`jobs/${name}?overview=true`, {topics: ["job", "run", "cluster", "host"]});
   const runs = useApi(`jobs/${name}/executions?limit=${LIMIT}`).data?.executions;
   const versions = useApi(`jobs/${name}/versions`, {topics: ["job"]}).data?.versions || [];
   const missed = useApi(`jobs/${name}/missed?limit=${LIMIT}`).data?.missed || [];
@@ -351,13 +376,14 @@ export function Job({name, query, now}) {
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
     h(Head, {job, now}),
+    job.handover && h(Handover, {job}),
     job.open_runs?.waiting > OPEN && h("p", null, openRuns(job.open_runs)),
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, now})),
     h(Join, {join: job.join, now}),
     h(Backfills, {name, now}),
     runs.length > 2 && h(Durations, {runs, typical: job.typical_ms}),
     h("div", {className: "sides"},
-      h("div", null, h(Story, {job: name, runs, versions, missed, now}), versions.length > 0 && h(Versions, {job, versions, now, asked: query.has("versions")})),
+      h("div", null, (job.autonomous || job.copies?.all > 0) && h(JobCopies, {job, now}), h(Story, {job: name, runs, versions, missed, now}), versions.length > 0 && h(Versions, {job, versions, now, asked: query.has("versions")})),
       h("div", null,
         h(Upcoming, {job, now}),
         h(DidItRun, {name, first: asked ? Date.parse(asked.scheduled_time) : now, now}),

@@ -18,13 +18,21 @@ const mute = (notifiers) => `${notifiers.length === 1 ? `The notifier ${notifier
 const are = (n, state) => `${number(n)} ${n === 1 ? "is" : "are"} ${state}`;
 const areLost = (n) => `${count(n, "host")} ${n === 1 ? "is" : "are"} lost`;
 
+/** Copies that need a person: stages, what they are, and what that means. */
+const STRAYS = [
+  ["unknown,newer", "unknown to the cluster, or newer than its job", "The hosts keep running them until you import or drop them."],
+  ["failed,stood_down", "failed or stood down", "The agents do not run them."],
+];
+const straysOf = (copies) => STRAYS.map(([stages, what, more]) => ({stages, what, more, n: stages.split(",").reduce((sum, stage) => sum + (copies?.stages[stage] || 0), 0)})).filter(({n}) => n > 0);
+
 /** `counts`: jobs by health. `lost`: the number of lost hosts. */
-function headline(counts, gone, notifiers, lost) {
+function headline(counts, gone, notifiers, lost, strays) {
   const n = countProblems(counts);
   if (n > 0) return `${count(n, "job")} ${n === 1 ? "needs" : "need"} attention`;
   if (gone.length > 0) return down(gone);
   if (lost > 0) return areLost(lost);
   if (notifiers.length > 0) return mute(notifiers);
+  if (strays.length > 0) return "Copies on hosts need attention";
   if (counts.ok) return counts.paused ? "No job needs attention" : "Everything runs as planned";
   return `All jobs are ${["paused", "disabled"].filter((state) => counts[state]).join(" or ")}`;
 }
@@ -41,7 +49,7 @@ function summary(counts, gone, notifiers, lost) {
     ok > 0 && `${count(ok, problems ? "other job" : "job")} ${ok === 1 ? "runs" : "run"} as planned`,
     ...resting.map((state) => h("a", {href: `#/jobs?state=${state}`}, are(counts[state], state))),
   ];
-  return h(Fragment, null, joined(sentences.filter(Boolean), ". "), ".");
+  return sentences.some(Boolean) && h(Fragment, null, joined(sentences.filter(Boolean), ". "), ".");
 }
 
 function Details({item, now}) {
@@ -122,6 +130,12 @@ const LostHosts = ({entry: {since, count: n, hosts}, now}) =>
     h("div", {className: "actions"}, h("a", {className: "button", href: "#/hosts?status=lost"}, "See the lost hosts")),
   );
 
+const Strays = ({stages, what, more, n}) =>
+  h("li", {className: "trouble"},
+    h("div", null, h("h3", null, h(Mark, {of: "miss"}), `${count(n, "copy", "copies")} of autonomous jobs`), h("p", null, what), h("p", {className: "more"}, more)),
+    h("div", {className: "actions"}, h("a", {className: "button", href: `#/host-jobs?stage=${stages}`}, "See the copies")),
+  );
+
 /** A blocked job stands under the parent that failed, if that has a row. */
 function rowsOf(items) {
   const parents = new Set(items.filter(({health}) => !health.parent).map((item) => item.job_name));
@@ -129,7 +143,7 @@ function rowsOf(items) {
   return items.filter(({health}) => !parents.has(health.parent)).map((item) => ({key: item.job_id, item, blocked: below(item.job_name)}));
 }
 
-function Troubles({items, total, gone, nodes, notifiers, lostHosts, now}) {
+function Troubles({items, total, gone, nodes, notifiers, lostHosts, strays, now}) {
   const [all, setAll] = useState(false);
   const rows = rowsOf(items);
   const isCut = rows.length > FIRST && !all;
@@ -138,6 +152,7 @@ function Troubles({items, total, gone, nodes, notifiers, lostHosts, now}) {
     h("ul", {className: "troubles"},
       gone.length > 0 && h(Gone, {gone, nodes}),
       lostHosts.map((entry) => h(LostHosts, {key: entry.since, entry, now})),
+      strays.map((one) => h(Strays, {key: one.stages, ...one})),
       notifiers.map((notifier) => h(Mute, {key: notifier.name, notifier, now})),
       rows.slice(0, all ? undefined : FIRST).map((row) => h(Trouble, {...row, now})),
     ),
@@ -232,12 +247,14 @@ export function Overview({now}) {
     return () => (document.title = "Chronos");
   }, [total]);
   if (!data) return h(Waiting, {what: "the overview", error});
-  if (data.counts.jobs === 0) return h(FirstStart);
+  const {copies} = data.counts;
+  const strays = straysOf(copies);
+  if (data.counts.jobs === 0 && strays.length === 0) return h(FirstStart);
   const {attention: items, counts: {health}, notifiers = [], lost_hosts: lostHosts = [], paused_rollouts: rollouts = []} = data;
   const lost = lostHosts.reduce((sum, entry) => sum + entry.count, 0);
   const gone = isLost() ? [] : nodes.filter((one) => !one.reachable && !one.draining);
   return h(Fragment, null,
-    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(health, gone, notifiers, lost)),
+    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(health, gone, notifiers, lost, strays)),
     h("p", {className: "lead"},
       isLost()
         ? h(Fragment, null,
@@ -254,9 +271,15 @@ export function Overview({now}) {
         h("a", {href: `#/runs/${one.execution}`}, "See the rollout"),
       ),
     ),
+    copies?.lagging > 0 &&
+      h("p", {className: "notice"},
+        h("strong", null, `${count(copies.lagging, "copy of an autonomous job lacks", "copies of autonomous jobs lack")} the newest change. `),
+        copies.handovers > 0 && `${count(copies.handovers, "job waits", "jobs wait")} for a handover. `,
+        h("a", {href: "#/host-jobs?lagging=true"}, "See which"),
+      ),
     h(Timeline, {now, chosen: chosen?.start, onChoose: (start, step) => setChosen(start && {start, step})}),
     chosen && h(Within, {key: chosen.start, ...chosen, now}),
-    items.length + gone.length + notifiers.length + lost > 0 && h(Troubles, {items, total, gone, nodes, notifiers, lostHosts, now}),
+    items.length + gone.length + notifiers.length + lost + strays.length > 0 && h(Troubles, {items, total, gone, nodes, notifiers, lostHosts, strays, now}),
     h("div", {className: "two"}, h(Running, {items, open: data.counts.open_runs, now}), h(Next, {now})),
   );
 }

@@ -1,0 +1,40 @@
+// Entries of the inventory and copies of autonomous jobs in words. Pure functions: tests call them without a browser.
+import {count, number} from "./words.js";
+
+/** Words and mark of each status of a line. */
+export const STATUSES = {
+  adoptable: ["can be adopted", "off"],
+  blocked: ["cannot be adopted", "off"],
+  adopting: ["being adopted", "run"],
+  adopted: ["adopted", "good"],
+  releasing: ["being released", "run"],
+  failed: ["adoption failed", "bad"],
+  stood_down: ["stood down", "miss"],
+};
+/** The lines that an adoption takes, and those that a release takes. */
+export const TO_ADOPT = ["adoptable", "failed", "stood_down"];
+export const TO_RELEASE = ["adopting", "adopted", "failed", "stood_down"];
+
+/** How many lines of these entries or jobs have one of the statuses. @param {{groups: {status: string, count: number}[]}[]} all @param {string[]} statuses */
+export const lines = (all, statuses) => all.flatMap((one) => one.groups).reduce((sum, group) => sum + (statuses.includes(group.status) ? group.count : 0), 0);
+
+/** "web-1, web-2 and 498 more" @param {string[]} names @param {number} total */
+export const named = (names, total, most = 3) => names.slice(0, most).join(", ") + (total > Math.min(most, names.length) ? ` and ${number(total - Math.min(most, names.length))} more` : "");
+
+export const source = ({path, line}) => (path || "") + (line ? `:${line}` : "");
+
+const PARTS = {environment: "variables", timezone: "time zone", cron: "kind of cron"};
+/** "Differs from 40 hosts in its schedule and user" */
+export const difference = (twin) => `Differs from ${count(twin.hosts, "host")} in its ${twin.in.map((part) => PARTS[part] || part).join(" and ")}`;
+
+const STAGES = {
+  pending: ["waits for the host", "run"],
+  active: ["active", "good"],
+  dropping: ["being dropped", "run"],
+  stood_down: ["stood down", "miss"],
+  failed: ["failed", "bad"],
+  unknown: ["unknown to the cluster", "miss"],
+  newer: ["newer than the cluster's job", "miss"],
+};
+/** Words and mark of a copy. */
+export const stage = (copy) => (copy.stage === "active" && copy.lags ? ["active, lacks the newest change", "slow"] : STAGES[copy.stage] || [copy.stage, "off"]);

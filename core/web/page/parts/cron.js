@@ -1,0 +1,56 @@
+// What the views of the inventory and an adopted job share: an entry's schedule, its hosts, and the release.
+import {Fragment, h, useState} from "../h.js";
+import {lines, named, source, STATUSES, TO_RELEASE} from "../cron.js";
+import {capital, count, number, some, when, zone, zoneName} from "../words.js";
+import {act, Action, Confirm, joined, Mark, say} from "./parts.js";
+
+const NAMED = 20; // hosts of a group
+
+/** The `hosts` of a request, from a filter. @param {string} patterns */
+export const onHosts = (patterns) => (patterns ? {hosts: patterns.split(",").map((one) => one.trim())} : {});
+
+export const Schedule = ({entry, now}) =>
+  h(Fragment, null,
+    entry.schedule_description && h("div", null, capital(entry.schedule_description), entry.timezone && entry.timezone !== zone() && `, ${zoneName(entry.timezone)}`),
+    h("div", {className: entry.schedule_description ? "quiet" : undefined}, h("code", null, entry.schedule), entry.next.length > 0 && h("span", {className: "quiet"}, ` · next ${when(Date.parse(entry.next[0]), now)}`)),
+  );
+
+/** Hosts with one status, and what to do about it. `words` replaces those of some statuses. */
+export const Groups = ({groups, words = {}}) =>
+  groups.map((group, i) =>
+    h("div", {key: i, className: "group"},
+      h("p", null, h(Mark, {of: STATUSES[group.status][1]}), `${count(group.count, "host")}: ${words[group.status] || STATUSES[group.status][0]}`, group.detail && `, ${group.detail}`),
+      h("p", {className: "quiet"},
+        joined(group.hosts.slice(0, NAMED).map((name) => h("a", {href: `#/hosts/${name}`}, name))),
+        group.count > NAMED && ` and ${number(group.count - NAMED)} more`,
+        group.path && h(Fragment, null, " in ", h("code", null, source(group))),
+      ),
+      group.remedy && h("p", {className: "quiet"}, `What to do: ${group.remedy}.`),
+    ),
+  );
+
+/** Shows what a release does, and then does it. `which` is the request. */
+export function Release({which, onDone = (_isDeleted) => {}, children = "Release", ...rest}) {
+  const [asked, setAsked] = useState(null); // {which, jobs}: the list can change below the dialog
+  const preview = () => act("POST", "cron/release?dry_run=true", which, ({jobs}) => (jobs.length > 0 ? setAsked({which, jobs}) : say("There is nothing to release.")));
+  const jobs = asked?.jobs || [];
+  const many = count(lines(jobs, TO_RELEASE), "line");
+  const deleted = jobs.filter((job) => job.deleted).map((job) => job.name);
+  const hosts = [...new Set(jobs.flatMap((job) => job.groups).flatMap((group) => group.hosts))];
+  const release = () =>
+    act("POST", "cron/release", asked.which, () => {
+      onDone(deleted.length > 0);
+      say(`The hosts have the order to give ${many} back to cron.`);
+    });
+  return h(Fragment, null,
+    h(Action, {needs: "administrator", onClick: preview, ...rest}, children),
+    asked &&
+      h(Confirm, {title: `Give ${many} back to cron?`, action: `Release ${many}`, onConfirm: release, onClose: () => setAsked(null)},
+        h("ul", null,
+          hosts.length > 0 && h("li", null, `Cron runs the original lines again on ${named(hosts, hosts.length, 5)}. A host that is away follows when it is back.`),
+          deleted.length > 0 && h("li", null, `This deletes ${count(deleted.length, "job")}, with all edits: ${some(deleted)}.`),
+          deleted.length < jobs.length && h("li", null, "Jobs with further hosts stay on those."),
+        ),
+      ),
+  );
+}
