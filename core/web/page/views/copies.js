@@ -32,7 +32,7 @@ function Import({copy: {job_id: job, host}}) {
         h("pre", {className: "code", tabIndex: 0}, yaml(asFile(asked.job))),
       ),
     asked?.problem &&
-      h(Confirm, {title: "It cannot be imported", action: "Try again", otherwise: "Not now", onConfirm: look, onClose: () => setAsked((old) => (old?.problem === asked.problem ? null : old)), key: explain(asked.problem)},
+      h(Confirm, {title: "It cannot be imported", action: "Try again", otherwise: "Not now", onConfirm: look, onClose: () => setAsked(null)},
         h("p", {className: "problem"}, explain(asked.problem)),
         h(Field, {label: "Another name, if its own is taken", value: name, onChange: ({target}) => setName(target.value)}),
       ),
