@@ -2,13 +2,16 @@
 """Hosts in the web page, in Chromium with one node and real agents."""
 import os
 import re
+import shutil
 import subprocess
 import unittest
 from contextlib import ExitStack
 from pathlib import Path
 
-from agents import LISTENS, Agent, token
-from harness import ROOT, wait_for
+from agents import USER, Agent, token
+from harness import DEADLINE_S, ROOT, wait_for
+from members import free_port
+from test_cron_fleet import BACKUP, CLEAN, SECRET, Host
 from test_web_views import CHECK
 from web_page import MARKUP, Guarded, PageCase
 
@@ -18,7 +21,7 @@ PICTURES = os.environ.get("CHRONOS_TEST_PICTURES")  # a folder for a screenshot 
 class Hosts(PageCase):
     def test_from_the_first_token_to_the_last_removal(self):
         self.axe = Path(subprocess.run(["sh", ROOT / "tests/web/install.sh"], capture_output=True, text=True, check=True).stdout.strip()).read_text()
-        with Guarded(LISTENS) as node, ExitStack() as self.agents:
+        with Guarded(f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\n') as node, ExitStack() as self.agents:
             self.node, self.page = node, self.show(node, "hosts")
             node.headers = {"Authorization": f"Bearer {node.token}"}
             self.page.write("Token", node.token)
@@ -32,6 +35,11 @@ class Hosts(PageCase):
             self.miss_a_host()
             self.look_as_a_team()
             self.replace_and_remove()
+            self.see_the_inventory()
+            self.adopt_and_release()
+            self.hold_a_rollout()
+            self.hand_over()
+            self.import_and_drop()
 
     def go(self, view, text):
         self.page.script("location.hash = arguments[0]", f"#/{view}")
@@ -46,6 +54,9 @@ class Hosts(PageCase):
             page.look(width)
             self.assertTrue(page.until("return document.documentElement.scrollWidth <= arguments[0]", width), name)
             if PICTURES:
+                page.look(width, dark=True)
+                page.picture(f"{PICTURES}/{name}-{width}-dark.png")
+                page.look(width)
                 page.picture(f"{PICTURES}/{name}-{width}.png")
         self.assertEqual(page.ask("POST", "/execute/async", {"script": CHECK, "args": [None]}), [], name)
         self.assertFalse(page.script("return document.querySelector('img, [onerror]')"))
@@ -223,6 +234,131 @@ class Hosts(PageCase):
         page.press("Revoke web", "dialog button")
         page.sees("web is revoked. Removed 3 hosts")
         self.go("hosts", "No hosts yet")
+
+    def see_the_inventory(self):
+        page = self.page
+        self.go("cron", "(?s)See the cron jobs of all your machines.*--allow-adopt")
+        self.inspect("cron-empty")
+        self.apps = [Host(f"app-{i}", True, backup=BACKUP.replace("4", "5" if i == 3 else "4"), clean=CLEAN) for i in (1, 2, 3)]
+        self.apps[2].write("old.bak", f"0 0 * * * {USER} echo '{MARKUP}'\n")
+        (self.apps[2].root / "etc/cron.d/link").symlink_to("clean")
+        word = token(self.node)
+        for host in self.apps:
+            self.agents.enter_context(host.join(word))
+        wait_for(lambda: sum(entry["count"] for entry in self.node.get("/api/v1/cron/entries").json["entries"]) == 7, "the inventories")
+        self.go("cron?", f"(?s)app-3\\s+Differs from 2 hosts in its schedule.*app-1, app-2, app-3.*{re.escape(MARKUP)}.*cannot be adopted")
+        page.press("1 note on what this list lacks")
+        page.sees("app-3 /etc/cron.d/link")
+        self.inspect("cron")
+        page.write("Command", "clean")
+        page.rows(1)
+        page.press("/usr/local/bin/clean")
+        page.sees(r"DB_PASSWORD=\$\{cron:DB_PASSWORD\}")
+        self.assertNotIn(SECRET, page.text())
+        self.inspect("cron-entry")
+
+    def adopt_and_release(self):
+        page, node = self.page, self.node
+        before = [host.files() for host in self.apps]
+        self.go("cron?host=app-1", "backup --all")
+        page.press("Choose /usr/local/bin/backup --all", "input")
+        page.press("Preview adoption")
+        page.sees(r"(?s)Adopt 1 line\?.*will be adopted\s+app-1 in")
+        self.go("cron", "Differs from")
+        page.press("Adopt all")
+        page.sees(r"(?s)Adopt 6 lines\?.*1 entry stays unchanged")
+        self.inspect("cron-preview")
+        self.assertEqual([host.files() for host in self.apps], before)
+        page.press("Adopt 6 lines")
+        page.sees("6 of 6 lines adopted", 60 + DEADLINE_S)  # an agent does not edit a crontab close to a minute's start
+        self.inspect("cron-adopted")
+        common, twin, clean, _ = (entry["job"] and entry["job"]["name"] for entry in node.get("/api/v1/cron/entries").json["entries"])
+        self.go(f"jobs/{clean}", r"(?s)Copies on 3 hosts.*Adopted from cron: /etc/cron.d/clean:2.*app-1\s+(Stage: )?active")
+        self.inspect("job-adopted")
+        page.press("Release to cron")
+        page.press("Release 3 lines")
+        self.go(f"jobs/{twin}", "Copies on 1 host")
+        page.press("Delete")
+        page.press("Leave the line a comment, so that nothing runs")
+        page.press(f"Delete {twin}")
+        page.sees(f"{twin} is deleted")
+        self.go("hosts/app-1", f"(?s)Autonomous jobs.*{common}")
+        self.go("cron?search=backup&host=app-1,app-2", common)
+        page.press("Choose all that are shown", "input")
+        page.press("Release")
+        page.sees(f"deletes 1 job, with all edits: {common}")
+        page.press("Release 2 lines")
+        wait_for(lambda: node.get("/api/v1/host-jobs").json["copies"] == [], "the releases", 60 + DEADLINE_S)
+        self.assertEqual([host.files() for host in self.apps[:2]], before[:2])
+        self.assertRegex(self.apps[2].files()["backup"], "^#")
+
+    def hold_a_rollout(self):
+        page, node = self.page, self.node
+        node.create(name="held", schedule="@every 1s", command="sleep 3000", placement={"hosts": ["app-*"], "all": True}, rollout={"at_once": 1})
+        run, = wait_for(lambda: node.get("/api/v1/jobs/held/executions?status=running").json["executions"], "the rollout")
+        self.go("jobs", "held")
+        page.press("Choose held", "input")
+        page.press("Disable")
+        page.sees("1 job is disabled. A rollout of held goes on unchanged")
+        node.post("/api/v1/pauses", {"jobs": ["held"]})
+        self.go(f"runs/{run['id']}", "See the pause that holds it")
+        self.assertNotIn("Resume", page.text())
+        node.delete("/api/v1/jobs/held?cancel=true")
+
+    def hand_over(self):
+        page, node = self.page, self.node
+        self.go("new?host=app-*", "New job")
+        for label, text in (("Name", "alone"), ("Command", "true"), ("Schedule", "@yearly")):
+            page.write(label, text)
+        page.press("Autonomous: the host runs it, also without the cluster")
+        page.press("Save")
+        page.sees("Not saved. See the fields above")
+        page.press("Each host that matches")
+        self.inspect("editor-autonomous")
+        page.press("Save")
+        page.sees(r"(?s)Copies on 3 hosts\n.*app-3\s+(Stage: )?active")
+        node.patch("/api/v1/jobs/alone", {"schedule": "@every 2s"})
+        wait_for(lambda: node.get("/api/v1/jobs/alone").json["copies"]["lagging"] == 0, "the hosts to get the change")
+        self.apps[2].stop()
+        seen = {run["id"] for run in node.get("/api/v1/jobs/alone/executions").json["executions"]}
+        run = wait_for(lambda: [run for run in node.get("/api/v1/jobs/alone/executions").json["executions"] if run["id"] not in seen and run["hosts"]["success"] == 2], "a run")[0]
+        self.go(f"runs/{run['id']}?host=app-3", "(?s)1 (skipped or )?not reported.*app-3 not reported")
+        self.inspect("run-unreported")
+        node.patch("/api/v1/jobs/alone", {"autonomous": None, "placement": None, "schedule": "@yearly"})
+        self.go("", "1 job waits for a handover")
+        self.go("jobs/alone", "The handover waits for 1 host: app-3")
+        self.inspect("job-handover")
+        page.press("Force")
+        page.press("Force the handover")
+        page.sees("does not wait for its old hosts")
+        self.assertNotIn("handover", node.get("/api/v1/jobs/alone").json)
+
+    def import_and_drop(self):
+        page, node = self.page, self.node
+        backup = shutil.copy(node.post("/api/v1/cluster/snapshots").json["file"], node.work / "backup")
+        for name, host in (("wanted", "app-1"), ("unwanted", "app-2")):
+            node.create(name=name, schedule="@yearly", command=f"echo '{MARKUP}'", autonomous=True, placement={"hosts": [host]})
+        wait_for(lambda: len(node.get("/api/v1/host-jobs?stage=active").json["copies"]) == 2, "the copies")
+        node.stop()
+        node.arguments = ["--restore-snapshot", str(backup)]
+        self.show(node.start())
+        page.write("Token", node.token)
+        page.press("Sign in")
+        wait_for(lambda: len(node.get("/api/v1/host-jobs?stage=unknown").json["copies"]) == 2, "the hosts to list their copies")
+        page.sees(r"2 copies of autonomous jobs\s+unknown to the cluster")
+        self.inspect("overview-copies")
+        page.press("See the copies")
+        page.rows(2)
+        self.inspect("copies")
+        page.press("Import")
+        page.sees(f"(?s)Import wanted.*{re.escape(MARKUP)}")
+        self.inspect("copies-import")
+        page.press("Import it")
+        page.rows(1)
+        page.press("Drop")
+        page.press("Drop it")
+        page.rows(0)
+        self.assertEqual([node.get(f"/api/v1/jobs/{name}").status for name in ("wanted", "unwanted")], [200, 404])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
+import {difference, lines, named, stage, TO_ADOPT} from "../../core/web/page/cron.js";
 import {readPlacement, withOption, writePlacement} from "../../core/web/page/document.js";
 import {columnsOf, move, paths, STATES} from "../../core/web/page/grid.js";
 import {hostResult, kind, pattern, place, placement, result, rollout, sentence} from "../../core/web/page/words.js";
@@ -55,4 +56,15 @@ test("keys move in the grid, and stop at its edges", () => {
   assert.deepEqual(from(-1, "ArrowRight", "ArrowDown", "ArrowUp", "PageDown", "PageUp", "Tab"), [0, 0, 0, 1, 0, null]);
   assert.deepEqual(from(4, "ArrowLeft", "ArrowUp", "ArrowDown", "PageDown", "PageUp", "Home", "End"), [3, 1, 4, 5, 1, 0, 6]);
   assert.deepEqual(from(5, "PageDown"), [5]);
+});
+
+test("entries and copies in words", () => {
+  assert.equal(lines([{groups: [{status: "adoptable", count: 9000}, {status: "blocked", count: 5}]}, {groups: [{status: "failed", count: 1}]}], TO_ADOPT), 9001);
+  assert.equal(named(["a", "b"], 2), "a, b");
+  assert.equal(named(["a", "b", "c", "d"], 10000), "a, b, c and 9,997 more");
+  assert.equal(difference({hosts: 40, in: ["schedule", "environment"]}), "Differs from 40 hosts in its schedule and variables");
+  assert.deepEqual(stage({stage: "active", lags: true}), ["active, lacks the newest change", "slow"]);
+  const unreported = {job_name: "a", status: "skipped", reason: "not_reported"};
+  assert.equal(kind(unreported), "miss");
+  assert.equal(sentence({...unreported, status: "pending"}, 0), "a is not reported yet");
 });

@@ -9,6 +9,8 @@ const ACTIONS = {
   "job.backfill": "began a backfill of",
   "job.handover": "forced the handover of",
   "job.drop_copy": "dropped a host's copy of",
+  "cron.adopt": "adopted a crontab line as",
+  "cron.release": "gave back to cron",
   "backfill.delete": "stopped a backfill of",
   "execution.cancel": "cancelled a run of",
   "execution.replay": "repeated a run of",
