@@ -273,7 +273,7 @@ class Hosts(PageCase):
         page.sees("6 of 6 lines adopted", 60 + DEADLINE_S)  # an agent does not edit a crontab close to a minute's start
         self.inspect("cron-adopted")
         common, twin, clean, _ = (entry["job"] and entry["job"]["name"] for entry in node.get("/api/v1/cron/entries").json["entries"])
-        self.go(f"jobs/{clean}", r"(?s)Copies on 3 hosts.*Adopted from cron: /etc/cron.d/clean:2.*app-1\s+(Stage: )?active")
+        self.go(f"jobs/{clean}", r"(?s)Copies on 3 hosts.*Adopted from cron: /etc/cron.d/clean:\d.*app-1\s+(Stage: )?active")
         self.inspect("job-adopted")
         page.press("Release to cron")
         page.press("Release 3 lines")
@@ -290,20 +290,23 @@ class Hosts(PageCase):
         page.press("Release 2 lines")
         wait_for(lambda: node.get("/api/v1/host-jobs").json["copies"] == [], "the releases", 60 + DEADLINE_S)
         self.assertEqual([host.files() for host in self.apps[:2]], before[:2])
-        self.assertRegex(self.apps[2].files()["backup"], "^#")
+        self.assertIn("#chronos:", self.apps[2].files()["backup"])
 
     def hold_a_rollout(self):
         page, node = self.page, self.node
         node.create(name="held", schedule="@every 1s", command="sleep 3000", placement={"hosts": ["app-*"], "all": True}, rollout={"at_once": 1})
         run, = wait_for(lambda: node.get("/api/v1/jobs/held/executions?status=running").json["executions"], "the rollout")
-        self.go("jobs", "held")
-        page.press("Choose held", "input")
-        page.press("Disable")
-        page.sees("1 job is disabled. A rollout of held goes on unchanged")
         node.post("/api/v1/pauses", {"jobs": ["held"]})
         self.go(f"runs/{run['id']}", "See the pause that holds it")
         self.assertNotIn("Resume", page.text())
         node.delete("/api/v1/jobs/held?cancel=true")
+        node.create(name="asked", schedule="@manually", command="sleep 3000", placement={"hosts": ["app-*"], "all": True}, rollout={"at_once": 1})
+        node.trigger("asked")
+        self.go("jobs", "asked")
+        page.press("Choose asked", "input")
+        page.press("Disable")
+        page.sees("1 job is disabled. A rollout of asked goes on unchanged")
+        node.delete("/api/v1/jobs/asked?cancel=true")
 
     def hand_over(self):
         page, node = self.page, self.node

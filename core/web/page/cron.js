@@ -3,7 +3,7 @@ import {count, number} from "./words.js";
 
 /** Words and mark of each status of a line. */
 export const STATUSES = {
-  adoptable: ["can be adopted", "off"],
+  adoptable: ["can be adopted", "open"],
   blocked: ["cannot be adopted", "off"],
   adopting: ["being adopted", "run"],
   adopted: ["adopted", "good"],

@@ -12,22 +12,27 @@ export const onHosts = (patterns) => (patterns ? {hosts: patterns.split(",").map
 export const Schedule = ({entry, now}) =>
   h(Fragment, null,
     entry.schedule_description && h("div", null, capital(entry.schedule_description), entry.timezone && entry.timezone !== zone() && `, ${zoneName(entry.timezone)}`),
-    h("div", {className: entry.schedule_description ? "quiet" : undefined}, h("code", null, entry.schedule), entry.next.length > 0 && h("span", {className: "quiet"}, ` · next ${when(Date.parse(entry.next[0]), now)}`)),
+    h("div", {className: entry.schedule_description ? "quiet" : undefined}, h("code", null, entry.schedule), entry.next.length > 0 && h("span", {className: "quiet"}, ` · next: ${when(Date.parse(entry.next[0]), now)}`)),
   );
 
-/** Hosts with one status, and what to do about it. `words` replaces those of some statuses. */
-export const Groups = ({groups, words = {}}) =>
-  groups.map((group, i) =>
-    h("div", {key: i, className: "group"},
-      h("p", null, h(Mark, {of: STATUSES[group.status][1]}), `${count(group.count, "host")}: ${words[group.status] || STATUSES[group.status][0]}`, group.detail && `, ${group.detail}`),
-      h("p", {className: "quiet"},
-        joined(group.hosts.slice(0, NAMED).map((name) => h("a", {href: `#/hosts/${name}`}, name))),
-        group.count > NAMED && ` and ${number(group.count - NAMED)} more`,
-        group.path && h(Fragment, null, " in ", h("code", null, source(group))),
-      ),
-      group.remedy && h("p", {className: "quiet"}, `What to do: ${group.remedy}.`),
+/** Hosts with one status, and what to do about it. Only the first names are links: there can be 10,000. */
+function Group({group, words}) {
+  const [isWhole, setWhole] = useState(false);
+  const more = ` and ${number(group.count - NAMED)} more`;
+  return h("div", {className: "group"},
+    h("p", null, h(Mark, {of: STATUSES[group.status][1]}), `${capital(words[group.status] || STATUSES[group.status][0])} on ${count(group.count, "host")}`),
+    group.detail && h("p", null, `Reason: ${group.detail}`),
+    h("p", {className: "quiet"},
+      joined(group.hosts.slice(0, NAMED).map((name) => h("a", {href: `#/hosts/${name}`}, name))),
+      group.count > NAMED && (isWhole ? `, ${named(group.hosts.slice(NAMED), group.count - NAMED, Infinity)}` : h(Fragment, null, " ", h("button", {type: "button", onClick: () => setWhole(true)}, more))),
+      group.path && h(Fragment, null, " in ", h("code", null, source(group))),
     ),
+    group.remedy && h("p", {className: "quiet"}, `What to do: ${group.remedy}.`),
   );
+}
+
+/** `words` replaces those of some statuses. */
+export const Groups = ({groups, words = {}}) => groups.map((group, i) => h(Group, {key: i, group, words}));
 
 /** Shows what a release does, and then does it. `which` is the request. */
 export function Release({which, onDone = (_isDeleted) => {}, children = "Release", ...rest}) {

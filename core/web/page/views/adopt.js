@@ -71,7 +71,7 @@ function Preview({plan, problem, onAdopt, now}) {
   const work = plan.entries.filter(hasWork);
   const others = plan.entries.filter((entry) => !hasWork(entry));
   const many = count(lines(work, TO_ADOPT), "line");
-  const lead = work.length > 0 && `Nothing has changed yet. Each line becomes a comment in its crontab, and the host's agent runs it at the same times, as ${count(work.length, "job")}. A release restores the lines.`;
+  const lead = work.length > 0 && `Nothing has changed yet. The result is ${count(work.length, "job")}. Each line becomes a comment in its crontab, and the host's agent runs it at the same times. A release restores the line.`;
   return h(Fragment, null,
     h(Title, {lead, actions: work.length > 0 && h(Action, {primary: true, disabled: !onAdopt, onClick: onAdopt || undefined}, `Adopt ${many}`)}, work.length > 0 ? `Adopt ${many}?` : "There is nothing to adopt"),
     problem && h("p", {className: "notice", role: "alert"}, h("strong", null, "Not done: "), explain(problem)),
