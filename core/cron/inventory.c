@@ -97,13 +97,12 @@ void cron_inventory_writer_init(struct cron_inventory_writer *writer)
 
 void cron_inventory_add_note(struct cron_inventory_writer *writer, const struct cron_note *note)
 {
-    const bool is_limit = note->kind == CRON_NOTE_LIMIT || writer->note_count + 1 >= CRON_NOTES_MAX ||
-                          writer->notes.size + 2 * NOTE_SIZE_MAX > CRON_NOTES_SIZE_MAX;
-    if (is_limit && writer->has_limit_note)
+    if (writer->has_last_note)
         return;
-    writer->has_limit_note |= is_limit;
+    writer->has_last_note =
+        writer->note_count + 1 >= CRON_NOTES_MAX || writer->notes.size + 2 * NOTE_SIZE_MAX > CRON_NOTES_SIZE_MAX;
     writer->note_count++;
-    put_u8(&writer->notes, (uint8_t)(is_limit ? CRON_NOTE_LIMIT : note->kind));
+    put_u8(&writer->notes, (uint8_t)(writer->has_last_note ? CRON_NOTE_LIMIT : note->kind));
     put_u32(&writer->notes, note->line);
     put_path(&writer->notes, note->path);
 }
@@ -111,7 +110,9 @@ void cron_inventory_add_note(struct cron_inventory_writer *writer, const struct 
 void cron_inventory_add(struct cron_inventory_writer *writer, struct bytes entry, const struct cron_place *place)
 {
     struct buffer *out = &writer->items;
-    if (writer->is_full || writer->count == CRON_INVENTORY_ENTRIES_MAX ||
+    if (writer->is_full)
+        return;
+    if (writer->count == CRON_INVENTORY_ENTRIES_MAX ||
         out->size + entry.size + CRON_PLACE_SIZE_MAX + 8 > ITEMS_SIZE_MAX) {
         writer->is_full = true;
         cron_inventory_add_note(writer, &(struct cron_note){CRON_NOTE_LIMIT, place->path, place->line});

@@ -60,7 +60,7 @@ bool cron_inventory_next(struct cron_inventory_reader *reader, struct cron_item 
 struct cron_inventory_writer {
     struct buffer notes, items;
     uint32_t note_count, count;
-    bool is_full, has_limit_note; /* is_full: it takes no more entries */
+    bool is_full, has_last_note; /* is_full: it takes no more entries */
 };
 void cron_inventory_writer_init(struct cron_inventory_writer *writer);
 void cron_inventory_add(struct cron_inventory_writer *writer, struct bytes entry, const struct cron_place *place);

@@ -45,7 +45,7 @@ const char *cron_obstacle_text(enum cron_obstacle obstacle);
     X(LINK, "link", "it is a symbolic link, and was not read")                                                         \
     X(SPECIAL, "special", "it is not a regular file, and was not read")                                                \
     X(LINE, "line", "cron refuses this line")                                                                          \
-    X(LIMIT, "limit", "the inventory is full, and lacks entries or notes from here on")
+    X(LIMIT, "limit", "the inventory has no room for the entries or notes from here on")
 
 enum cron_note_kind {
 #define X(name, word, text) CRON_NOTE_##name,

@@ -9,6 +9,8 @@
 #include "cron/cron_internal.h"
 
 enum { FOLDER_NAMES_MAX = 2 * CRON_INVENTORY_ENTRIES_MAX, PATHS_SIZE_MAX = 8 << 20 };
+/* So that no user crowds out the others: the room that stays for each later crontab, and the notes of one. */
+enum { RESERVED_ENTRIES = 100, RESERVED_SIZE = 64 << 10, FILE_NOTES_MAX = 3 };
 
 void cron_scan_note(struct cron_scan *scan, enum cron_note_kind kind, const char *path, uint32_t line)
 {
@@ -76,6 +78,8 @@ struct crontab {
     struct cron_place place;
     enum cron_obstacle ignored;
     bool is_packaged;
+    size_t count_max, size_max; /* of the writer, after this file */
+    uint32_t refused;
     char known[CRON_USER_MAX + 1]; /* the last user that was found */
 };
 
@@ -127,9 +131,13 @@ static bool take_line(void *arg, const struct cron_line *line)
     struct crontab *tab = arg;
     struct cron_scan *scan = tab->scan;
     if (line->is_refused) {
-        if (tab->ignored == CRON_OBSTACLE_NONE)
+        if (tab->ignored == CRON_OBSTACLE_NONE && tab->refused++ < FILE_NOTES_MAX)
             cron_scan_note(scan, CRON_NOTE_LINE, tab->place.path, line->number);
         return true;
+    }
+    if (scan->writer.count >= tab->count_max || scan->writer.items.size >= tab->size_max) {
+        cron_scan_note(scan, CRON_NOTE_LIMIT, tab->place.path, line->number);
+        return false;
     }
     /* A marker in "x.bak" is only a copy. */
     const bool is_adopted = !id_is_zero(&line->job) && tab->ignored != CRON_OBSTACLE_FILE_NAME;
@@ -142,9 +150,20 @@ static bool take_line(void *arg, const struct cron_line *line)
     return !scan->writer.is_full;
 }
 
-static void scan_crontab(struct cron_scan *scan, const char *path)
+/* A file may always take half of the room that is left. */
+static size_t share(size_t used, size_t max, size_t reserved)
 {
-    struct crontab tab = {.scan = scan, .place.path = path, .is_packaged = is_packaged(scan, path)};
+    return max - (reserved < (max - used) / 2 ? reserved : (max - used) / 2);
+}
+
+/* `later`: the number of crontabs for which it leaves room. */
+static void scan_crontab(struct cron_scan *scan, const char *path, size_t later)
+{
+    struct crontab tab = {.scan = scan,
+                          .place.path = path,
+                          .is_packaged = is_packaged(scan, path),
+                          .count_max = share(scan->writer.count, CRON_INVENTORY_ENTRIES_MAX, later * RESERVED_ENTRIES),
+                          .size_max = share(scan->writer.items.size, scan->writer.items.limit, later * RESERVED_SIZE)};
     struct cron_file file;
     uint32_t line;
     if (cron_scan_read(scan, path, &file)) {
@@ -157,7 +176,7 @@ static void scan_crontab(struct cron_scan *scan, const char *path)
     cron_file_deinit(&file);
 }
 
-static void scan_crontabs(struct cron_scan *scan)
+static void scan_system_crontabs(struct cron_scan *scan)
 {
     struct buffer paths;
     buffer_init(&paths, 4 * PATHS_SIZE_MAX);
@@ -166,11 +185,23 @@ static void scan_crontabs(struct cron_scan *scan)
     const char *unread = cron_packages_list(scan->system.root, buffer_bytes(&paths), &scan->packaged);
     if (unread != NULL)
         cron_scan_note(scan, CRON_NOTE_UNREADABLE, unread, 0);
-    for (const char *const *spool = cron_spools; *spool != NULL; spool++)
-        cron_scan_list(scan, *spool, &paths);
     scan->failed |= paths.failed != STATUS_OK || scan->packaged.failed != STATUS_OK;
     for (size_t at = 0; at < paths.size && !scan->failed && !scan->writer.is_full; at += strlen(paths.data + at) + 1)
-        scan_crontab(scan, paths.data + at);
+        scan_crontab(scan, paths.data + at, 0);
+    buffer_deinit(&paths);
+}
+
+static void scan_crontabs_of_users(struct cron_scan *scan)
+{
+    struct buffer paths;
+    size_t later = 0;
+    buffer_init(&paths, 4 * PATHS_SIZE_MAX);
+    for (const char *const *spool = cron_spools; *spool != NULL; spool++)
+        cron_scan_list(scan, *spool, &paths);
+    for (size_t at = 0; at < paths.size; at++)
+        later += paths.data[at] == '\0';
+    for (size_t at = 0; at < paths.size && !scan->failed && !scan->writer.is_full; at += strlen(paths.data + at) + 1)
+        scan_crontab(scan, paths.data + at, --later);
     buffer_deinit(&paths);
 }
 
@@ -228,8 +259,9 @@ enum status cron_scan(const struct cron_scan_options *options, struct buffer *ou
     cron_system_read(options->root, &scan.system);
     cron_inventory_writer_init(&scan.writer);
     buffer_init(&scan.packaged, PATHS_SIZE_MAX);
-    scan_crontabs(&scan);
+    scan_system_crontabs(&scan);
     cron_scan_others(&scan);
+    scan_crontabs_of_users(&scan); /* last, so that they take no room from what root has scheduled */
     struct id *ids = calloc(scan.writer.count + 1, sizeof *ids);
     scan.failed |= ids == NULL || scan.writer.items.failed != STATUS_OK;
     if (!scan.failed && scan.writer.count > 0)

@@ -5,7 +5,7 @@
 #include "cron/cron_internal.h"
 #include "options/secret_name.h"
 
-enum { DEPTH_MAX = 3, NAME_MAX_SIZE = 128, RANDOM_SIZE_MIN = 16 };
+enum { DEPTH_MAX = 3, NAME_MAX_SIZE = 128, RANDOM_SIZE_MIN = 16, ORACLE = '/' /* in place of an option */ };
 
 #define LOWER "abcdefghijklmnopqrstuvwxyz"
 #define DIGITS "0123456789"
@@ -60,11 +60,17 @@ static void mark(struct search *search, struct span span)
     memset(search->marks + (span.begin - search->text), true, size_of(span));
 }
 
+static bool ends_with(struct span span, const char *text)
+{
+    return size_of(span) >= strlen(text) && equals((struct span){span.end - strlen(text), span.end}, text);
+}
+
+/* Crontabs often join the words of a name: SSHPASS, DBPW. */
 bool cron_name_is_secret(const char *name, size_t size)
 {
-    const bool ends_in_pass = size > 4 && strncasecmp(name + size - 4, "pass", 4) == 0 &&
-                              (size < 6 || strncasecmp(name + size - 6, "by", 2) != 0);
-    return ends_in_pass || secret_name(name, size);
+    const struct span span = {name, name + size};
+    return (ends_with(span, "pass") && !ends_with(span, "bypass")) || ends_with(span, "pw") ||
+           (ends_with(span, "pwd") && size > 3 && !equals(span, "oldpwd")) || secret_name(name, size);
 }
 
 /* --- words of the shell --- */
@@ -153,9 +159,10 @@ static void find_named(struct search *search, struct span word)
 
 static void note_program(struct search *search, struct span word)
 {
-    static const char *const programs[] = {"pmysql", "pmariadb", "psshpass", "pmongo",     "plogin",    "p7z",
-                                           "prar",   "aredis-",  "avalkey-", "wldap",      "Pipmitool", "Psqlcmd",
-                                           "Pzip",   "Punzip",   "kopenssl", "Pmosquitto", "csnmp"};
+    static const char *const programs[] = {"pmysql",  "pmariadb", "psshpass", "pmongo",     "plogin",    "p7z",
+                                           "prar",    "aredis-",  "avalkey-", "wldap",      "Pipmitool", "Psqlcmd",
+                                           "Pzip",    "Punzip",   "kopenssl", "Pmosquitto", "csnmp",     "/sqlplus",
+                                           "/sqlldr", "/expdp",   "/impdp",   "/rman"};
     const char *slash = memrchr(word.begin, '/', size_of(word));
     word.begin = slash != NULL ? slash + 1 : word.begin;
     for (size_t i = 0; i < sizeof programs / sizeof *programs; i++)
@@ -175,12 +182,20 @@ static void find_attached(struct search *search, struct span word)
         mark_value(search, value);
 }
 
-/* "user:password" of curl, and "user%password" of Samba. */
+/* "user:password" of curl, "user%password" of Samba, and "user,password" of lftp. */
 static void find_login(struct search *search, struct span login)
 {
-    const char *sign = find(login.begin, login.end, ":%");
+    const char *sign = find(login.begin, login.end, ":%,");
     if (sign < login.end)
         mark_value(search, (struct span){sign + 1, login.end});
+}
+
+/* "user/password@database" of Oracle's programs. */
+static void find_oracle_login(struct search *search, struct span word)
+{
+    const char *slash = skip(word.begin, word.end, ALNUM "_=#");
+    if (search->option == ORACLE && slash > word.begin && slash < word.end && *slash == '/' && slash[-1] != '=')
+        mark_value(search, (struct span){slash + 1, find(slash, word.end, "@")});
 }
 
 static void find_after(struct search *search, struct span before, struct span word)
@@ -215,6 +230,7 @@ static void find_in_words(struct search *search, struct span text, int depth)
         if (!is_script || !equals(before, "-c"))
             find_named(search, inner);
         find_attached(search, inner);
+        find_oracle_login(search, inner);
         note_program(search, inner);
         before = inner;
         at = word.end;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/zoneinfo.h"
 #include "cron/cron_internal.h"
 
 /* --- files --- */
@@ -110,6 +111,24 @@ bool cron_machine_zone(const char *root, char *out, size_t out_size)
     return access(path, F_OK) != 0; /* without the file, the C library uses UTC */
 }
 
+/* Cron goes by /etc/localtime. If that is a copy, /etc/timezone may name another zone; and a job needs the zone's data.
+ */
+static bool is_zone_of_cron(const char *root, const char *name)
+{
+    struct cron_file local;
+    struct buffer data;
+    struct error ignored;
+    buffer_init(&data, CRON_FILE_SIZE_MAX);
+    const bool is_copy = cron_file_read(root, "/etc/localtime", &local, &ignored) == STATUS_OK && local.text.size > 0;
+    const bool is_right =
+        zoneinfo_load(NULL, name, &data, &ignored) != STATUS_OK
+            ? !is_copy && (strcmp(name, "UTC") == 0 || strcmp(name, "Etc/UTC") == 0)
+            : !is_copy || (data.size == local.text.size && memcmp(data.data, local.text.data, data.size) == 0);
+    cron_file_deinit(&local);
+    buffer_deinit(&data);
+    return is_right;
+}
+
 /* --- the program --- */
 
 /* The builds of cronie differ in spool and PATH, and no option prints them. */
@@ -174,7 +193,8 @@ void cron_system_read(const char *root, struct cron_system *ret)
 {
     *ret = (struct cron_system){
         .root = root, .flavour = CRON_FLAVOUR_DEBIAN, .spool = cron_spools[0], .default_path = "/usr/bin:/bin"};
-    if (!cron_machine_zone(root, ret->zone, sizeof ret->zone) || !utf8_valid(ret->zone, strlen(ret->zone), NULL))
+    if (!cron_machine_zone(root, ret->zone, sizeof ret->zone) || !utf8_valid(ret->zone, strlen(ret->zone), NULL) ||
+        !is_zone_of_cron(root, ret->zone))
         ret->zone[0] = '\0';
     find_program(ret);
     find_inherited_path(ret);

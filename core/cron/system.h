@@ -18,7 +18,7 @@ struct cron_system {
     bool is_installed;
     enum cron_flavour flavour;
     const char *spool;            /* the folder of users' crontabs that this cron reads */
-    char zone[CRON_ZONE_MAX + 1]; /* "": it has no name */
+    char zone[CRON_ZONE_MAX + 1]; /* "": no name is known to have the rules that cron uses */
     char default_path[CRON_DEFAULT_PATH_SIZE];
 };
 void cron_system_read(const char *root, struct cron_system *ret);

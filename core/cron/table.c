@@ -7,6 +7,8 @@
 #include "cron/lines.h"
 
 enum { FILE_VARIABLES_MAX = 256, TEXT_MAX = 8 * CRON_ENTRY_SIZE_MAX /* masks make a text longer */, SHOWN_MAX = 1000 };
+/* Each entry repeats the variables above it, so a small file can cost much time. No inventory holds more than this. */
+enum { SPENT_MAX = CRON_INVENTORY_SIZE_MAX };
 
 struct variable {
     char *name, *value; /* one allocation */
@@ -18,6 +20,8 @@ struct table {
     struct variable variables[FILE_VARIABLES_MAX]; /* in the order of the names */
     uint32_t count;
     bool lacks_variables, failed;
+    size_t variables_size; /* of names and values, as last settled */
+    size_t spent;          /* its sum over the entries so far */
     /* What follows from the variables; made for the first entry after a change. */
     bool is_settled;
     struct buffer environment;
@@ -104,11 +108,11 @@ static void settle_variables(struct table *table)
     cron_masks_clear(&table->masks);
     table->zone = table->system->zone;
     table->obstacle = table->lacks_variables ? CRON_OBSTACLE_SIZE : CRON_OBSTACLE_NONE;
-    size_t size = 0;
+    table->variables_size = 0;
     for (uint32_t i = 0; i < table->count; i++) {
         const struct variable *variable = &table->variables[i];
-        size += strlen(variable->name) + strlen(variable->value);
-        if (size > CRON_ENTRY_SIZE_MAX) {
+        table->variables_size += strlen(variable->name) + strlen(variable->value);
+        if (table->variables_size > CRON_ENTRY_SIZE_MAX || table->spent > SPENT_MAX) {
             table->obstacle = CRON_OBSTACLE_SIZE;
             break;
         }
@@ -144,6 +148,13 @@ static const char *masked(struct table *table, const struct buffer *raw, struct 
     return shown(&table->masked, TEXT_MAX, out);
 }
 
+/* If a line lacks its user, "PASSWORD=x" may stand in that place. */
+static size_t shown_of_user(const char *user)
+{
+    const size_t size = strcspn(user, "=") + 1;
+    return size < CRON_USER_MAX ? size : CRON_USER_MAX;
+}
+
 static struct cron_entry make_entry(struct table *table, const struct cron_syntax *syntax)
 {
     bool ignored;
@@ -162,7 +173,7 @@ static struct cron_entry make_entry(struct table *table, const struct cron_synta
         .schedule_count = syntax->obstacle == CRON_OBSTACLE_NONE && *table->zone != '\0',
         .vixie = syntax->fields.vixie,
         .zone = table->zone,
-        .user = shown(&syntax->user, CRON_USER_MAX, &table->user),
+        .user = shown(&syntax->user, shown_of_user(cron_text_of(&syntax->user)), &table->user),
         .command = masked(table, &table->raw_command, &table->command),
         .environment = buffer_bytes(&table->environment),
     };
@@ -203,8 +214,9 @@ static void encode(struct table *table, struct cron_line *line)
 
 static void fill_line(struct table *table, const struct cron_syntax *syntax, struct cron_line *line)
 {
-    if (!table->is_settled)
+    if (!table->is_settled || table->spent > SPENT_MAX)
         settle_variables(table);
+    table->spent += table->variables_size;
     line->entry = make_entry(table, syntax);
     line->obstacle = judge_entry(table, syntax);
     line->masks = &table->masks;

@@ -10,6 +10,7 @@
 
 #include "agent/keeper.h"
 #include "base/file.h"
+#include "base/zoneinfo.h"
 
 static char root[64];
 static struct buffer inventory, listing;
@@ -181,6 +182,49 @@ static void a_host_has_at_most_10000_entries(void **state)
     expect("/a:10000 NONE");
 }
 
+static void no_user_crowds_out_the_others(void **state)
+{
+    (void)state;
+    put("/usr/sbin/crond", 0755, "CRON_TZ");
+    buffer_appendf(&listing, "A=%016000d\n", 0);
+    for (int i = 0; i < 1000; i++)
+        buffer_appendf(&listing, "refused\n@daily run-parts /etc/cron.weekly %d\n", i);
+    put("/var/spool/cron/ann", 0600, listing.data);
+    put("/var/spool/cron/root", 0600, "refused\n@daily backup\n");
+    put("/etc/cron.weekly/rotate", 0755, "");
+    (void)scan();
+    expect(" limit\n/var/spool/cron/root:1 line\n");
+    expect("/root:2 NONE");
+    expect("/rotate:0 SCRIPT []");
+}
+
+static void a_password_in_place_of_the_user_stays_on_the_host(void **state)
+{
+    (void)state;
+    put("/etc/cron.d/a", 0644, "@daily PGPASSWORD=hunter2 pg_dump\n");
+    assert_int_equal(scan(), 1);
+    expect("UNKNOWN_USER [@daily] PGPASSWORD= pg_dump");
+}
+
+static void the_zone_must_have_the_rules_of_cron(void **state)
+{
+    struct error err;
+    (void)state;
+    put("/etc/cron.d/a", 0644, "@daily root a\n");
+    put("/etc/timezone", 0644, "No/Data\n");
+    (void)scan();
+    expect("/a:1 ZONE");
+    buffer_clear(&listing);
+    assert_int_equal(zoneinfo_load(NULL, "Asia/Tokyo", &listing, &err), STATUS_OK);
+    assert_int_equal(file_write_atomic(below("/etc/localtime"), listing.data, listing.size, 0644, &err), STATUS_OK);
+    put("/etc/timezone", 0644, "Etc/UTC\n");
+    (void)scan();
+    expect("/a:1 ZONE");
+    put("/etc/timezone", 0644, "Asia/Tokyo\n");
+    (void)scan();
+    expect("/a:1 NONE");
+}
+
 /* The keeper's loop, for one look. */
 static void look(struct keeper *keeper)
 {
@@ -223,8 +267,13 @@ static void the_agent_reads_only_after_a_change(void **state)
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {TEST(all_sources_are_listed), TEST(ignored_files_have_their_reason),
-                                       TEST(odd_files_give_notes), TEST(a_host_has_at_most_10000_entries),
+    const struct CMUnitTest tests[] = {TEST(all_sources_are_listed),
+                                       TEST(ignored_files_have_their_reason),
+                                       TEST(odd_files_give_notes),
+                                       TEST(a_host_has_at_most_10000_entries),
+                                       TEST(no_user_crowds_out_the_others),
+                                       TEST(a_password_in_place_of_the_user_stays_on_the_host),
+                                       TEST(the_zone_must_have_the_rules_of_cron),
                                        TEST(the_agent_reads_only_after_a_change)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -40,6 +40,10 @@ static void usual_secrets_are_masked(void **state)
         {"curl https://hc-ping.com/abc/def; x", "curl https://hc-ping.com/${cron:1}; x"},
         {"sshpass -p abc ssh h; redis-cli -a def save", "sshpass -p ${cron:1} ssh h; redis-cli -a ${cron:2} save"},
         {"notify ghp_16C7e42F292c6912E7710c838347Ae178B4a", "notify ${cron:1}"},
+        {"DBPW=a MYSQLPWD=b OLDPWD=c lftp -u ann,d h",
+         "DBPW=${cron:1} MYSQLPWD=${cron:2} OLDPWD=c lftp -u ann,${cron:3} h"},
+        {"sqlplus -s scott/tiger@db @/a/b.sql; ls a/b", "sqlplus -s scott/${cron:1}@db @/a/b.sql; ls a/b"},
+        {"expdp userid=scott/tiger logfile=/a/b", "expdp userid=scott/${cron:1} logfile=/a/b"},
         {"echo $${cron:1}", "echo ${cron:1}"},
         {"mkdir -p /x; find /x -print | sort --key=2; ssh -p22 h"},
         {"x --password=$PW --token \"$(cat f)\" --password-file=/f https://h:8080/a@b"},
@@ -197,12 +201,35 @@ static void inexact_lines_have_a_reason(void **state)
     }
 }
 
+static bool sum_variables(void *arg, const struct cron_line *line)
+{
+    *(size_t *)arg += line->entry.environment.size;
+    assert_true(line->entry.environment.size > 0 || line->obstacle == CRON_OBSTACLE_SIZE);
+    return true;
+}
+
+static void repeated_variables_have_a_limit(void **state)
+{
+    const struct cron_system system = {.root = "", .flavour = CRON_FLAVOUR_CRONIE, .zone = "UTC"};
+    struct buffer text;
+    size_t sum = 0;
+    (void)state;
+    buffer_init(&text, 1 << 20);
+    buffer_appendf(&text, "A=%016000d\n", 0);
+    for (int i = 0; i < 2000; i++)
+        buffer_append_string(&text, "@daily x\n");
+    assert_int_equal(cron_table_read(&system, "/var/spool/cron/ann", buffer_bytes(&text), sum_variables, &sum),
+                     STATUS_OK);
+    assert_in_range(sum, CRON_INVENTORY_SIZE_MAX, CRON_INVENTORY_SIZE_MAX + 2 * CRON_ENTRY_SIZE_MAX);
+    buffer_deinit(&text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(usual_secrets_are_masked),    cmocka_unit_test(random_files_keep_the_laws),
         cmocka_unit_test(the_job_does_what_cron_does), cmocka_unit_test(other_secrets_give_the_same_job),
-        cmocka_unit_test(inexact_lines_have_a_reason),
+        cmocka_unit_test(inexact_lines_have_a_reason), cmocka_unit_test(repeated_variables_have_a_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
