@@ -22,6 +22,7 @@ PATH=/usr/bin:/bin
 out=/run/out/$1.$(date +%s).$$
 mkdir "$out" && cat >"$out/input" && cp "/proc/$2/environ" "/proc/$2/cmdline" "$out" || exit
 { id; readlink "/proc/$2/cwd"; umask; ulimit -Sn; } >"$out/process"
+: >"$out/done"
 echo "output of $1"
 """
 SENDMAIL = """#!/bin/sh
@@ -157,7 +158,7 @@ class CronHost:
     def starts(self):
         """For each NAME of a probe, its starts in order."""
         found = {}
-        for folder in sorted(self.path("/run/out").iterdir(), key=lambda folder: folder.name.split(".")[1]):
+        for folder in sorted((done.parent for done in self.path("/run/out").glob("*/done")), key=lambda folder: folder.name.split(".")[1]):
             found.setdefault(folder.name.split(".")[0], []).append(Start(folder))
         return found
 

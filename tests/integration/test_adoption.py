@@ -104,9 +104,10 @@ class Adoption(TestCase):
 
     @classmethod
     def wait_minute(cls, minute):
-        """Until each host has run that minute, and the handover is about to open."""
+        """Until each line has run in that minute, and the handover is about to open."""
         time.sleep(max(0, minute * 60 + 7 - time.time()))
-        wait_for(lambda: all(any(s.minute >= minute for starts in host.starts().values() for s in starts) for host in cls.hosts), "a start on each host")
+        for host in cls.hosts:
+            wait_for(lambda: min((starts[-1].minute for starts in host.starts().values()), default=0) >= minute, f"the lines of {host.name}")
 
     @classmethod
     def let_cron_run(cls):
@@ -115,7 +116,8 @@ class Adoption(TestCase):
             host.start(word)
         for host in cls.hosts:
             host.agent.wait_state("connected")
-        cls.wait_minute(minute_now() + 1)
+        cls.crons_minute = minute_now() + 1
+        cls.wait_minute(cls.crons_minute)
 
     @classmethod
     def post(cls, path, body):
@@ -228,7 +230,7 @@ class Adoption(TestCase):
         return sorted(map(essence, self.varied.mails(minute)))
 
     def test_jobs_mail_as_cron_did(self):
-        by_cron = self.mails(self.agents_minute - 1) or self.fail("cron has sent no mail")
+        by_cron = self.mails(self.crons_minute) or self.fail("cron has sent no mail")
         self.assertEqual(self.mails(self.agents_minute), by_cron)
         self.assertEqual(self.killed[0].mails(self.agents_minute), [])
 
