@@ -1,4 +1,4 @@
-# ctest: once
+# ctest: once timeout=600
 """Autonomous jobs in the API and chronosctl: fields, rights, copies, handover, and what a restore has lost."""
 import collections
 import json
@@ -10,9 +10,11 @@ from ctl import NOT_FOUND, REFUSED, USAGE, CtlCase
 from fleet import Fleet
 from harness import Node, instant, rfc3339, wait_for
 from members import free_port
+from test_cron_fleet import Host
 
 ENTRY = "cron_01m83nfykj065bdd188gn904xm"
 EVERYWHERE = {"hosts": ["*"], "all": True}
+EDIT_S = 120  # an agent edits a crontab only in a part of each minute
 WEB = {"team": "web"}
 
 
@@ -68,6 +70,17 @@ class AutonomousTest(CtlCase):
     def come_back(self):
         self.proxy.mend()
         self.fleet.await_status("far", "up")
+
+    def snapshot(self):
+        return shutil.copy(self.node.post("/api/v1/cluster/snapshots").json["file"], self.fleet.folder / "backup")
+
+    def restore(self, snapshot):
+        self.node.stop()
+        self.node.arguments = ["--restore-snapshot", str(snapshot)]
+        self.node.start()
+        self.node.arguments = []
+        self.setUp()
+        self.fleet.await_status("web-1", "up")
 
     def ticking(self, name, host):
         """A job that writes its due time each second. Returns its document, and a function that gives those times."""
@@ -201,7 +214,7 @@ class AutonomousTest(CtlCase):
         for name in ("edited", "reverted"):
             self.node.create(**job(name))
             self.settle(name, 1)
-        snapshot = shutil.copy(self.node.post("/api/v1/cluster/snapshots").json["file"], self.fleet.folder / "backup")
+        snapshot = self.snapshot()
         document, times = self.ticking("lost", "web-1")
         lost = self.node.create(**document)
         self.node.create(**job("unwanted", placement=EVERYWHERE))
@@ -209,16 +222,13 @@ class AutonomousTest(CtlCase):
             self.ask("PATCH", f"jobs/{name}", {"description": "newer"})
         for name, count in (("lost", 1), ("unwanted", 2), ("edited", 1), ("reverted", 1)):
             self.settle(name, count)
-        self.node.stop()
-        self.node.arguments = ["--restore-snapshot", str(snapshot)]
-        self.node.start()
-        self.node.arguments = []
-        self.setUp()
+        self.restore(snapshot)
         wait_for(lambda: sorted(self.stages().values()) == 2 * ["newer"] + 3 * ["unknown"], "the hosts to list their jobs")
         self.assertRegex(self.out("status"), "Copies: +3 unknown, 2 newer; see")
         self.assertIn("host drop lost", str(self.ask("POST", "jobs?dry_run=true", document)["warnings"]))
         self.assertIn("newer version", str(self.ask("PATCH", "jobs/edited?dry_run=true", {"description": "x"})["warnings"]))
 
+        self.assertIn("dry_run", self.ask("POST", "host-jobs/import", {"job": lost["id"], "host": "web-1"}, 409)["detail"])
         self.ctl("host", "import", "none", code=NOT_FOUND)
         self.assertIn(document["command"], self.ctl("host", "import", "lost", code=USAGE)[0])
         self.assertIn("edited", self.ctl("host", "import", "lost", "--name", "edited", "--yes", code=REFUSED)[1])
@@ -231,6 +241,24 @@ class AutonomousTest(CtlCase):
         self.assertEqual([self.job(name)["description"] for name in ("edited", "reverted")], ["newer", ""])
         self.assertEqual(len(self.ask("GET", "audit?action=job.drop_copy")["entries"]), 3)
         self.assert_each_once(times)
+
+    def test_what_was_adopted_after_the_backup_keeps_or_regains_its_line(self):
+        host = self.enterContext(Host("old", True, tasks="0 4 1 1 * {user} /bin/kept\n0 5 1 1 * {user} /bin/back\n").join(token(self.node)))
+        self.addCleanup(self.ask, "DELETE", "hosts/old", status=204)
+        wait_for(lambda: len(self.ask("GET", "cron/entries?host=old")["entries"]) == 2, "the inventory")
+        snapshot = self.snapshot()
+        self.ctl("cron", "adopt", "--all", "--yes")
+        wait_for(lambda: list(self.stages().values()) == 2 * ["active"], "the adoption", EDIT_S)
+        kept, back = sorted(self.ask("GET", "jobs")["jobs"], key=lambda one: "/bin/back" in str(one["config"]))
+        self.restore(snapshot)
+        wait_for(lambda: list(self.stages().values()) == 2 * ["unknown"], "the host to list its jobs")
+        self.ctl("host", "import", kept["name"], "--yes")
+        self.settle(kept["name"], 1)
+        self.assertEqual((self.job(kept["id"])["cron_entry"], host.files()["tasks"].count("#chronos:")), (kept["cron_entry"], 2))
+        self.ctl("host", "drop", back["name"])
+        self.ctl("job", "delete", kept["name"], "--keep-cron-line")
+        wait_for(lambda: not self.stages(), "the host to drop both", EDIT_S)
+        self.assertEqual([line[0] for line in host.files()["tasks"].splitlines()[1:]], ["#", "0"])
 
 
 if __name__ == "__main__":

@@ -517,6 +517,11 @@ tests:
       - {series: 'chronos_host_copies{job="chronos",instance="n1",stage="active"}', values: '50x120'}
       - {series: 'chronos_host_copies{job="chronos",instance="n1",stage="stood_down"}', values: '0x39 2x80'}
       - {series: 'chronos_pending_handovers{job="chronos",instance="n1"}', values: '0x99 1x20'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="ChronosCopiesNeedAttention"}', value: 1}
     alert_rule_test:
       - {alertname: ChronosCopiesNeedAttention, eval_time: 34m, exp_alerts: []}
       - alertname: ChronosCopiesNeedAttention

@@ -248,6 +248,9 @@ static enum status await_document(struct import *import, const struct copy_row *
     struct operation *operation = import->operation;
     const struct clock *clock = operation->api->config.clock;
     const uint64_t now_ns = clock->monotonic_ns(clock->arg);
+    if (!import->is_dry) /* otherwise a host could send another job than the preview showed */
+        return error_set(err, STATUS_CONFLICT,
+                         "the copy has no preview, or has changed since; send dry_run=true first");
     if (!host->is_up || host->is_away)
         return error_set(err, STATUS_CONFLICT, "only the host has the job, and it is absent; try again when it is up");
     if (import->has_asked && now_ns >= import->until_ns)

@@ -530,7 +530,7 @@ routes:
     refuses: 404
   POST /api/v1/host-jobs/import:
     id: importCopy
-    summary: Make an unknown or newer copy the cluster's job
+    summary: Make an unknown or newer copy the cluster's job. A dry run must come first; it fetches the job from the host
     takes: dry_run
     body: CopyImport
     "200": Job

@@ -139,16 +139,26 @@ static int confirm(void)
     return EXIT_CODE_REFUSED;
 }
 
+/* The server stores only what a dry run has fetched. */
+static int fetch_quietly(struct invocation *invocation, const cJSON *copy)
+{
+    cJSON *job = NULL;
+    const int code = send_import(invocation, copy, true, &job);
+    cJSON_Delete(job);
+    return code;
+}
+
 static int import_one(struct invocation *invocation, const cJSON *copy)
 {
     cJSON *job = NULL;
     int code = EXIT_CODE_OK;
     if (arguments_switch(&invocation->arguments, "dry-run", false))
         return preview(invocation, copy);
-    if (!arguments_switch(&invocation->arguments, "yes", false) &&
-        ((code = preview(invocation, copy)) != EXIT_CODE_OK || (code = confirm()) != EXIT_CODE_OK))
-        return code;
-    if ((code = send_import(invocation, copy, false, &job)) != EXIT_CODE_OK)
+    if (arguments_switch(&invocation->arguments, "yes", false))
+        code = fetch_quietly(invocation, copy);
+    else if ((code = preview(invocation, copy)) == EXIT_CODE_OK)
+        code = confirm();
+    if (code != EXIT_CODE_OK || (code = send_import(invocation, copy, false, &job)) != EXIT_CODE_OK)
         return code;
     show_warnings(member_string(job, "name"), cJSON_GetObjectItemCaseSensitive(job, "warnings"));
     code = show_job_done(invocation, job, "imported");
