@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/zoneinfo.h"
 
-const struct schedule_options defaults = {DST_GAP_FIRE, DST_OVERLAP_FIRST, DAY_MATCH_ANY, NULL, false};
+const struct schedule_options defaults = {.dst_gap = DST_GAP_FIRE};
 
 static struct zone_table *table;
 

@@ -1,9 +1,9 @@
 /* Clock changes: the cases of dst_gap and dst_overlap in docs/reference/schedules.md, each with its date. */
 #include "support.h"
 
-static const struct schedule_options skip = {DST_GAP_SKIP, DST_OVERLAP_FIRST, DAY_MATCH_ANY, NULL, false};
-static const struct schedule_options second = {DST_GAP_FIRE, DST_OVERLAP_SECOND, DAY_MATCH_ANY, NULL, false};
-static const struct schedule_options both = {DST_GAP_FIRE, DST_OVERLAP_BOTH, DAY_MATCH_ANY, NULL, false};
+static const struct schedule_options skip = {.dst_gap = DST_GAP_SKIP};
+static const struct schedule_options second = {.dst_overlap = DST_OVERLAP_SECOND};
+static const struct schedule_options both = {.dst_overlap = DST_OVERLAP_BOTH};
 
 static const char new_york[] = "America/New_York";
 

@@ -268,7 +268,7 @@ static void run_cases(int64_t unit_s, int count, int cases, uint64_t seed)
     for (; done < cases && (done < CASES_MIN || clock_system.monotonic_ns(NULL) - begun < TIME_LIMIT_NS); done++) {
         const struct zone *zone = zone_of(zones[below(sizeof zones / sizeof zones[0])]);
         struct schedule_options options = {(enum dst_gap)below(2), (enum dst_overlap)below(3), (enum day_match)below(3),
-                                           NULL, false};
+                                           NULL, false, false};
         struct expression e;
         random_expression(&e, unit_s == 1);
         w.start_s = random_window_start(zone, length_s) / 60 * 60;
