@@ -152,6 +152,16 @@ static bool was_restored(void *arg, const struct id *job)
     return adoption != NULL && adoption->restored_ms != 0;
 }
 
+/* Any user can copy a marker into a crontab of their own. */
+static bool may_have_stray(void *arg, const char *path)
+{
+    const char *owner = cron_path_owner(path);
+    for (size_t i = 0; i < ledger_count(arg); i++)
+        if (ledger_at(arg, i)->restored_ms != 0 && strcmp(ledger_at(arg, i)->path, path) == 0)
+            return true;
+    return owner == NULL || strcmp(owner, "root") == 0;
+}
+
 static void log_stray(const char *path, const struct error *failure)
 {
     if (failure != NULL)
@@ -161,12 +171,12 @@ static void log_stray(const char *path, const struct error *failure)
 }
 
 /* `crontab -e` that began before a release and ends after it writes the marker again. A marked line may also have moved
- * to another file. */
+ * to another file of root. */
 static void search_strays(struct adoptions *adoptions, int64_t now_ms)
 {
-    const struct release search = {adoptions->config.root,      was_restored,
-                                   &adoptions->ledger,          adoptions->config.clock,
-                                   handover_closing_ms(now_ms), log_stray};
+    const struct release search = {
+        adoptions->config.root,      was_restored, &adoptions->ledger, adoptions->config.clock,
+        handover_closing_ms(now_ms), log_stray,    may_have_stray};
     if (adoptions->searched_ms != handover_opening_ms(now_ms) && release_lines(&search) != STATUS_STALE)
         adoptions->searched_ms = handover_opening_ms(now_ms);
 }
@@ -193,15 +203,18 @@ static bool follow_files(struct adoptions *adoptions, int64_t now_ms)
 /* False: more is to do in this minute. */
 static bool edit_files(struct adoptions *adoptions, int64_t now_ms)
 {
+    const char *busy = ""; /* a file that keeps changing holds up no other */
     bool is_done = true;
     for (size_t i = 0; i < ledger_count(&adoptions->ledger); i++) {
         const struct adoption *adoption = ledger_at(&adoptions->ledger, i);
-        if (edit_is_wanted(adoptions, adoption, now_ms) &&
-            (!edit_file(adoptions, adoption->path) || adoptions_now_ms(adoptions) > now_ms + EDITS_MAX_MS))
-            return false;
+        if (edit_is_wanted(adoptions, adoption, now_ms) && strcmp(adoption->path, busy) != 0) {
+            busy = edit_file(adoptions, adoption->path) ? busy : adoption->path;
+            if (adoptions_now_ms(adoptions) > now_ms + EDITS_MAX_MS)
+                return false;
+        }
         is_done &= adoption->state.stage != ADOPTION_PENDING; /* it waits for the first scan */
     }
-    return is_done;
+    return is_done && busy[0] == '\0';
 }
 
 /* Returns the time of the next work. */

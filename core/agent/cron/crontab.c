@@ -9,7 +9,7 @@
 #include "base/file.h"
 
 enum {
-    LINES_MAX = 10 * CRON_INVENTORY_ENTRIES_MAX,
+    LINES_MAX = 2 * CRON_INVENTORY_ENTRIES_MAX,
     SECRETS_SIZE_MAX = 16 << 20,
     TIME_STEP_S = 2, /* of the coarsest file system */
 };
@@ -155,6 +155,16 @@ bool crontab_text_has_marker(struct bytes text, crontab_restores *restores, void
     return false;
 }
 
+/* Lines that differ in a secret have the same entry, but may do other work. */
+static bool has_come_back(const struct crontab *crontab, const struct crontab_line *marked)
+{
+    const struct crontab_line *twin = crontab_find_unmarked(crontab, &marked->entry);
+    const char *secrets = crontab->secrets.data;
+    return twin != NULL && twin->secrets_size == marked->secrets_size &&
+           (twin->secrets_size == 0 ||
+            memcmp(secrets + twin->secrets_begin, secrets + marked->secrets_begin, twin->secrets_size) == 0);
+}
+
 static void rewrite(const struct crontab *crontab, crontab_restores *restores, void *arg, struct buffer *out)
 {
     const struct bytes text = buffer_bytes(&crontab->file.text);
@@ -165,7 +175,7 @@ static void rewrite(const struct crontab *crontab, crontab_restores *restores, v
             index < crontab->count && crontab->lines[index].begin == begin ? &crontab->lines[index++] : NULL;
         size_t cut = 0;
         if (loses_marker(line, restores, arg))
-            cut = known != NULL && crontab_find_unmarked(crontab, &known->entry) != NULL ? line.size : CRON_MARKER_SIZE;
+            cut = known != NULL && has_come_back(crontab, known) ? line.size : CRON_MARKER_SIZE;
         if (known != NULL && !id_is_zero(&known->new_job)) {
             cron_marker_format(&known->new_job, marker);
             buffer_append_string(out, marker);

@@ -122,6 +122,21 @@ static enum status check(struct adoptions *adoptions, struct adoption *adoption,
     return error_set(err, STATUS_CONFLICT, "%s", text);
 }
 
+/* A user can write any text in the place of a secret, so it must not reach the command of another user. */
+static enum status fill_secrets(const struct crontab *crontab, const struct crontab_line *line,
+                                struct adopted_start *start, struct error *err)
+{
+    const bool is_foreign =
+        !start->is_system_line && strcmp(line->user, "root") != 0 && !cron_runs_as(&start->assignment, line->user);
+    const size_t size = is_foreign ? 0 : line->secrets_size;
+    const struct bytes secrets = {size > 0 ? crontab->secrets.data + line->secrets_begin : NULL, size};
+    const enum status status = cron_secrets_fill(secrets, &start->assignment, &start->memory, err);
+    if (status == STATUS_NOT_FOUND && is_foreign)
+        return error_set(err, STATUS_FORBIDDEN, "only a command that runs as %s gets the secrets of that crontab",
+                         line->user);
+    return status;
+}
+
 static enum status prepare(struct adoptions *adoptions, struct adoption *adoption, struct adopted_start *start,
                            struct error *err)
 {
@@ -131,16 +146,14 @@ static enum status prepare(struct adoptions *adoptions, struct adoption *adoptio
     if (status != STATUS_OK || place.marked == NULL)
         return status;
     if ((assignment->trigger == TRIGGER_SCHEDULE || assignment->trigger == TRIGGER_CATCHUP) &&
-        assignment->scheduled_ms <= adoption->state.since_ms)
+        assignment->scheduled_ms <= adoption->state.since_ms &&
+        adoption->state.since_ms <= adoptions_now_ms(adoptions)) /* otherwise the clock was set back */
         return error_set(err, STATUS_CONFLICT, "cron had the line at that time");
-    /* The job may name another user since its adoption, but it still gets the secrets of this one. */
     const struct crontab_line *line = place.marked;
     if (!allowed_has(&adoptions->config.settings->users, line->user))
         return error_set(err, STATUS_FORBIDDEN, "agent.yaml does not allow %s, the user of the line", line->user);
     start->is_system_line = cron_path_owner(adoption->path) == NULL;
-    const struct bytes secrets = {line->secrets_size > 0 ? place.crontab->secrets.data + line->secrets_begin : NULL,
-                                  line->secrets_size};
-    return cron_secrets_fill(secrets, &start->assignment, &start->memory, err);
+    return fill_secrets(place.crontab, line, start, err);
 }
 
 enum status adoptions_prepare(struct adoptions *adoptions, const struct run_assignment *assignment,

@@ -30,7 +30,8 @@ static void release_file(const struct release *release, const char *path, enum s
     struct crontab *crontab = NULL;
     struct error err;
     int64_t at_ms;
-    if (!cron_path_is_crontab(path) || !has_marker(release, path))
+    if (!cron_path_is_crontab(path) || (release->searches != NULL && !release->searches(release->arg, path)) ||
+        !has_marker(release, path))
         return;
     enum status status = crontab_load(release->root, path, &crontab, &err);
     if (status == STATUS_OK)

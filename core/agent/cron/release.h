@@ -12,6 +12,7 @@ struct release {
     const struct clock *clock;
     int64_t latest_ms;
     void (*tell)(const char *path, const struct error *failure); /* of each file with such a marker; NULL: restored */
+    bool (*searches)(void *arg, const char *path);               /* NULL: all crontabs */
 };
 
 /* Searches all crontabs. Continues after an error. STALE: try again; that is not told. */

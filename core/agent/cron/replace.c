@@ -11,8 +11,10 @@
 
 #include "agent/sockets.h"
 
-/* Cron passes over names that begin with a dot. The lock of the folder guards it. */
+/* Cron passes over names that begin with a dot. */
 #define DRAFT ".chronos-draft"
+/* Guards the drafts. Any user could hold a lock on their folder. */
+#define LOCK "run/chronos-crontabs.lock"
 
 enum {
     EXCHANGE = 1 << 1, /* RENAME_EXCHANGE, which musl lacks */
@@ -21,7 +23,7 @@ enum {
 };
 
 struct files {
-    int folder, old, draft;
+    int lock, folder, old, draft;
     const char *name; /* in the folder */
 };
 
@@ -45,13 +47,14 @@ static enum status changed(struct error *err)
 
 /* --- the folder --- */
 
-/* Locks it, too. Follows no link below the root. */
+/* Takes the lock, too. Follows no link below the root. */
 static enum status open_folder(const char *root, const char *path, struct files *files, struct error *err)
 {
     char name[NAME_MAX + 1];
     if (!cron_path_is_crontab(path))
         return error_set(err, STATUS_FORBIDDEN, "it is not a crontab");
     files->folder = open(root[0] != '\0' ? root : "/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    files->lock = openat(files->folder, LOCK, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     files->name = path + 1;
     for (const char *slash; files->folder >= 0 && (slash = strchr(files->name, '/')) != NULL; files->name = slash + 1) {
         (void)snprintf(name, sizeof name, "%.*s", (int)(slash - files->name), files->name);
@@ -64,17 +67,18 @@ static enum status open_folder(const char *root, const char *path, struct files 
     }
     if (files->folder < 0)
         return failed("open its folder", err);
-    /* Some file systems have no locks. */
-    return flock(files->folder, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK ? changed(err) : STATUS_OK;
+    /* Without a lock file, or on a file system without locks, it continues. */
+    return flock(files->lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK ? changed(err) : STATUS_OK;
 }
 
 void crontab_remove_draft(const char *root, const char *path)
 {
-    struct files files = {.folder = -1};
+    struct files files = {.lock = -1, .folder = -1};
     struct error ignored; /* the next replacement removes it */
     if (open_folder(root, path, &files, &ignored) == STATUS_OK)
         (void)unlinkat(files.folder, DRAFT, 0);
     fd_close(&files.folder);
+    fd_close(&files.lock);
 }
 
 /* --- the draft --- */
@@ -222,10 +226,11 @@ static enum status replace(const struct replacement *replacement, struct files *
 
 enum status crontab_replace(const struct replacement *replacement, int64_t *ret_ms, struct error *err)
 {
-    struct files files = {.folder = -1, .old = -1, .draft = -1};
+    struct files files = {.lock = -1, .folder = -1, .old = -1, .draft = -1};
     const enum status status = replace(replacement, &files, ret_ms, err);
     fd_close(&files.draft);
     fd_close(&files.old);
     fd_close(&files.folder);
+    fd_close(&files.lock);
     return status == STATUS_OK ? status : error_wrap(err, "%.200s", replacement->path);
 }

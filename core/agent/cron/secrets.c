@@ -102,3 +102,21 @@ enum status cron_secrets_fill(struct bytes secrets, struct run_assignment *assig
     cJSON_Delete(config);
     return status;
 }
+
+static bool names_user(struct bytes text, const char *user, bool if_none)
+{
+    cJSON *options = NULL;
+    struct error ignored; /* the start reports it */
+    if (text.size > 0 && json_parse(text.data, text.size, &options, &ignored) != STATUS_OK)
+        return false;
+    const cJSON *named = cJSON_GetObjectItemCaseSensitive(options, "user");
+    const bool is_user = named == NULL ? if_none : cJSON_IsString(named) && strcmp(named->valuestring, user) == 0;
+    cJSON_Delete(options);
+    return is_user;
+}
+
+bool cron_runs_as(const struct run_assignment *assignment, const char *user)
+{
+    return strcmp(assignment->executor, "shell") == 0 &&
+           names_user(assignment->overrides, user, names_user(assignment->config, user, false));
+}

@@ -9,5 +9,7 @@
  * NOT_FOUND: the line has no such secret. */
 must_use enum status cron_secrets_fill(struct bytes secrets, struct run_assignment *assignment, struct buffer *memory,
                                        struct error *err);
+/* Whether the attempt is a command that names this user. */
+bool cron_runs_as(const struct run_assignment *assignment, const char *user);
 
 #endif

@@ -1,6 +1,8 @@
 #include "agent/supervisor/as_cron.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -98,6 +100,20 @@ static bool wrap_command(cJSON *config)
            (variable("USER") != NULL || is_cronie() || prepend(argv, "-uUSER")) && prepend(argv, "/usr/bin/env");
 }
 
+/* Without the home, Debian's cron runs the command in its own folder. Cronie does not run it. */
+static bool replace_missing_home(cJSON *config, const struct account *account)
+{
+    static const char spool[] = "/var/spool/cron";
+    const char *folder = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "cwd"));
+    const struct passwd *user = folder == NULL ? getpwnam(account->name) : NULL;
+    const char *home = folder != NULL ? variable("HOME") : user != NULL ? user->pw_dir : NULL;
+    if (is_cronie() || home == NULL || home[0] != '/' || (folder != NULL && strcmp(folder, home) != 0) ||
+        strstr(home, "${") != NULL || access(home, F_OK) == 0 || errno != ENOENT)
+        return true;
+    cJSON_DeleteItemFromObjectCaseSensitive(config, "cwd");
+    return cJSON_AddStringToObject(config, "cwd", access(spool, X_OK) == 0 ? spool : "/") != NULL;
+}
+
 bool as_cron_prepare(cJSON *config, const struct account *account, const struct run_assignment *assignment)
 {
     cJSON *variables = cJSON_GetObjectItemCaseSensitive(config, "env");
@@ -106,7 +122,7 @@ bool as_cron_prepare(cJSON *config, const struct account *account, const struct 
     mail.account = *account;
     mail.job_name = assignment->job_name;
     mail.variables = variables != NULL ? variables : cJSON_AddObjectToObject(config, "env");
-    return mail.variables != NULL && wrap_command(config);
+    return mail.variables != NULL && replace_missing_home(config, account) && wrap_command(config);
 }
 
 /* --- the mail --- */

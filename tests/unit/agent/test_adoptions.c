@@ -5,17 +5,21 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include "agent/cron/handover.h"
 #include "agent/cron/ledger.h"
+#include "agent/supervisor/as_cron.h"
 
 #define TAB "/etc/cron.d/tab"
+#define OF_ANN "/var/spool/cron/crontabs/ann"
 #define FIRST "\t* * * * * root first --password=tiger-lily\n"
 #define SECOND "5 4 * * * root second\n"
 #define HEAD "# \xff\nDB_PASSWORD=${env:X}\n"
@@ -438,6 +442,118 @@ static void a_start_gets_the_secrets_of_its_line(void **state)
     assert_int_equal(prepare("{}", due_ms, &start), STATUS_FORBIDDEN);
 }
 
+static void a_job_continues_after_the_clock_was_set_back(void **state)
+{
+    struct adopted_start start;
+    (void)state;
+    adopt_first();
+    now_ms = MINUTE_MS - 1000 * HANDOVER_MINUTE_MS;
+    assert_int_equal(prepare("{}", now_ms, &start), STATUS_OK);
+    adopted_start_deinit(&start);
+}
+
+static void a_missing_home_stops_no_command(void **state)
+{
+    static const char *const configs[] = {"{\"cwd\":\"/no/home\",\"env\":{\"HOME\":\"/no/home\"}}",
+                                          "{\"cwd\":\"/no/other\"}"};
+    struct cron_system system;
+    (void)state;
+    cron_system_read("", &system);
+    for (int i = 0; i < 2 && system.flavour == CRON_FLAVOUR_DEBIAN; i++) {
+        cJSON *config = cJSON_Parse(configs[i]);
+        assert_true(as_cron_prepare(config, &(struct account){.name = "root"}, &(struct run_assignment){0}));
+        assert_int_equal(access(cJSON_GetStringValue(cJSON_GetObjectItem(config, "cwd")), F_OK), i == 0 ? 0 : -1);
+        cJSON_Delete(config);
+    }
+}
+
+/* --- other users --- */
+
+static void put_of_ann(const char *text)
+{
+    put("/etc/passwd", "root:x:0:0::/root:/bin/sh\nann:x:7:7::/:/bin/sh\n");
+    assert_int_equal(directory_make(at("/var/spool/cron/crontabs"), 0755, &err), STATUS_OK);
+    assert_int_equal(file_write_atomic(at(OF_ANN), text, strlen(text), 0600, &err), STATUS_OK);
+    settings.users = (struct allowed){{"root", "ann"}, 2};
+    scan();
+}
+
+static void only_the_agents_own_lock_holds_it_up(void **state)
+{
+    (void)state;
+    assert_int_equal(directory_make(at("/run"), 0755, &err), STATUS_OK);
+    const int folder = open(at("/etc/cron.d"), O_RDONLY);
+    assert_int_equal(flock(folder, LOCK_EX), 0);
+    adopt_first();
+    const int lock = open(at("/run/chronos-crontabs.lock"), O_RDONLY);
+    assert_int_equal(flock(lock, LOCK_EX), 0);
+    adoptions_release(adoptions, &job_1, true);
+    work_at(1, 20);
+    expect_stage(&job_1, ADOPTION_RELEASING, "");
+    assert_int_equal(close(lock) | close(folder), 0);
+    work_at(1, 21);
+    expect_text(TEXT);
+}
+
+static void keep_editing(void)
+{
+    put(TAB, TEXT);
+    with_draft = keep_editing;
+}
+
+static void a_busy_file_holds_up_no_other(void **state)
+{
+    (void)state;
+    put_of_ann("@daily x\n");
+    order(&job_1, 0);
+    order(&job_2, 2);
+    with_draft = keep_editing;
+    work_at(0, 20);
+    with_draft = NULL;
+    expect_stage(&job_1, ADOPTION_PENDING, "");
+    expect_stage(&job_2, ADOPTION_ACTIVE, "");
+}
+
+static void a_copied_marker_makes_the_agent_write_no_other_crontab(void **state)
+{
+    struct stat before, after;
+    (void)state;
+    put_of_ann(MARK_1 "@daily x\n");
+    assert_int_equal(stat(at(OF_ANN), &before), 0);
+    adopt_first();
+    adoptions_forget(adoptions, &job_1);
+    work_at(1, 20);
+    expect_text(TEXT);
+    assert_int_equal(stat(at(OF_ANN), &after), 0);
+    assert_int_equal(after.st_size, before.st_size);
+}
+
+static void the_secrets_of_a_user_reach_no_other(void **state)
+{
+    static const char config[] = "{\"user\":\"ann\",\"command\":\"x ${cron:1}\"}", other[] = "{\"user\":\"root\"}";
+    struct run_assignment assignment = {
+        .job_id = job_1, .executor = "shell", .scheduled_ms = INT64_MAX, .config = {config, strlen(config)}};
+    struct adopted_start start;
+    (void)state;
+    put_of_ann("@daily x --token a\n");
+    order(&job_1, 2);
+    work_at(0, 20);
+    assert_int_equal(adoptions_prepare(adoptions, &assignment, &start, &err), STATUS_OK);
+    adopted_start_deinit(&start);
+    assignment.overrides = (struct bytes){other, strlen(other)};
+    assert_int_equal(adoptions_prepare(adoptions, &assignment, &start, &err), STATUS_FORBIDDEN);
+}
+
+static void a_release_keeps_a_line_that_has_another_secret(void **state)
+{
+    (void)state;
+    adopt_first();
+    put(TAB, HEAD MARK_1 FIRST "* * * * * root first --password=other\n");
+    adoptions_release(adoptions, &job_1, true);
+    work_at(1, 20);
+    expect_text(HEAD FIRST "* * * * * root first --password=other\n");
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -455,6 +571,13 @@ int main(void)
         CASE(only_a_new_preview_takes_a_line_again),
         CASE(a_marker_that_an_editor_brings_back_goes_again),
         CASE(a_start_gets_the_secrets_of_its_line),
+        CASE(a_job_continues_after_the_clock_was_set_back),
+        CASE(a_missing_home_stops_no_command),
+        CASE(only_the_agents_own_lock_holds_it_up),
+        CASE(a_busy_file_holds_up_no_other),
+        CASE(a_copied_marker_makes_the_agent_write_no_other_crontab),
+        CASE(the_secrets_of_a_user_reach_no_other),
+        CASE(a_release_keeps_a_line_that_has_another_secret),
     };
     log_set_lowest(LOG_LEVEL_ERROR);
     return cmocka_run_group_tests(tests, NULL, NULL);
