@@ -227,6 +227,10 @@ class Fleet(CtlCase):
         self.assertRegex(err, r"away: cron-\w+ is not adopted: the host is away")
         wait_for(lambda: self.entries("search=gone")[0]["groups"][0]["status"] == "failed", "the adoption to fail", 60)
         self.assertRegex(self.out("cron", "get", entry["id"]), r"failed on edited.*\n  reason: .*changed")
+        edited.write("copied", f"#chronos:{self.entries('search=gone')[0]['job']['id']}: 0 2 * * * {USER} stray\n")
+        edited.rescan()
+        stray, = wait_for(lambda: self.entries("search=stray"), "the copied marker")
+        self.assertEqual((stray["job"], stray["groups"][0]["reason"]), (None, "comment"))
         self.ctl("cron", "release", "--all", "--yes", "--wait", "0s")
         for host in (away, edited):
             self.assertNotIn("#chronos", host.files()["gone"])

@@ -138,6 +138,12 @@ static enum status read_place(struct cron_request *r, uint32_t host, struct cron
     return STATUS_OK;
 }
 
+/* Any user can copy a marker into a crontab of their own. */
+static bool is_of_other_file(const struct copy_row *copy, const struct cron_place *place)
+{
+    return copy->source.path[0] != '\0' && strcmp(copy->source.path, place->path) != 0;
+}
+
 static enum status add_line(struct cron_request *r, struct cron_host *host)
 {
     struct line line = {.host = host, .request = r};
@@ -152,7 +158,7 @@ static enum status add_line(struct cron_request *r, struct cron_host *host)
     line.number = place.line;
     memcpy(line.digest, place.file_digest, sizeof line.digest);
     status = id_is_zero(job) ? STATUS_NOT_FOUND : state_get_copy(r->view, job, host->serial, &copy, r->err);
-    if (status == STATUS_OK && copy.stage != COPY_DROPPED) {
+    if (status == STATUS_OK && copy.stage != COPY_DROPPED && !(is_marked && is_of_other_file(&copy, &place))) {
         take_copy(r, &copy, &line);
         r->marked_job = *job;
     } else if (is_marked) {
