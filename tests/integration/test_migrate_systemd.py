@@ -114,11 +114,11 @@ class Migrated(CtlCase):
 
     def test_files_with_drop_ins(self):
         (self.node.work / "sync.timer.d").mkdir()
-        self.file("sync.timer.d/override.conf", "[Timer]\nOnCalendar=\nOnCalendar=Mon *-*-1..7 4:00\nOnCalendar=*-*~1 5:00\n")
+        self.file("sync.timer.d/override.conf", "[Timer]\nOnCalendar=\nOnCalendar=Mon *-*-1..7 4:00\nOnCalendar=*-*~1 5:00\nOnBootSec=5m\n")
         self.file("copy.service", "[Service]\nUser=ann\nExecStartPre=-mkdir /srv/x\nExecStart=/bin/cp a b\nRuntimeMaxSec=1h 30min\nPrivateTmp=yes\nCPUWeight=5\n")
         timer = self.file("sync.timer", "[Timer]\nOnUnitActiveSec=1h\nPersistent=true\nRandomizedDelaySec=600\nUnit=copy.service\n")
         jobs, said = self.migrate(timer, "--hosts", "db-1")
-        wanted = {"schedule": ["0 4 1-7 * MON", "0 5 L * *"], "day_match": "all", "missed_run_policy": "execute_one", "jitter": "10m", "user": "ann",
+        wanted = {"schedule": ["0 4 1-7 * MON", "0 5 L * *", "@reboot"], "day_match": "all", "missed_run_policy": "execute_one", "jitter": "10m", "user": "ann",
                   "timeout": "1h30m", "command": "set -e\nenv mkdir /srv/x || true\n/bin/cp a b", "autonomous": True, "enabled": False}
         self.assertEqual({key: jobs["sync"][key] for key in wanted}, wanted)
         self.assertIn("left out of copy.service: CPUWeight\n", said)

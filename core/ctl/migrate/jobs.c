@@ -312,6 +312,7 @@ enum status migration_schedule(struct migration *migration, const cJSON *job, st
         texts[count++] = one->valuestring;
     const struct zone *zone;
     struct schedule_options options = {
+        .allows_reboot = true,
         .dst_gap = is_member(job, "dst_gap", "skip") ? DST_GAP_SKIP : DST_GAP_FIRE,
         .dst_overlap = is_member(job, "dst_overlap", "both") ? DST_OVERLAP_BOTH : DST_OVERLAP_FIRST,
         .day_match = is_member(job, "day_match", "vixie") ? DAY_MATCH_VIXIE
