@@ -56,13 +56,19 @@ static enum status read_lines(struct crontab *crontab, struct error *err)
         return error_set(err, STATUS_NOT_FOUND, "%.200s is not a regular file", crontab->path);
     if (status != STATUS_OK)
         return status;
-    if (cron_table_read(&crontab->system, crontab->path, buffer_bytes(&crontab->file.text), keep_line, crontab) !=
-            STATUS_OK ||
-        crontab->memory.failed != STATUS_OK || crontab->secrets.failed != STATUS_OK)
-        return error_set(err, STATUS_TOO_LARGE, "%.200s has too many lines or secrets", crontab->path);
+    crontab->is_too_large = cron_table_read(&crontab->system, crontab->path, buffer_bytes(&crontab->file.text),
+                                            keep_line, crontab) != STATUS_OK ||
+                            crontab->memory.failed != STATUS_OK || crontab->secrets.failed != STATUS_OK;
     crontab->lines = (void *)crontab->memory.data;
-    crontab->count = crontab->memory.size / sizeof *crontab->lines;
+    crontab->count = crontab->is_too_large ? 0 : crontab->memory.size / sizeof *crontab->lines;
     crontab->is_old = crontab->file.status.st_ctime + TIME_STEP_S < now;
+    return crontab_check_size(crontab, err);
+}
+
+enum status crontab_check_size(const struct crontab *crontab, struct error *err)
+{
+    if (crontab->is_too_large)
+        return error_set(err, STATUS_TOO_LARGE, "%.200s has too many lines or secrets", crontab->path);
     return STATUS_OK;
 }
 
@@ -78,7 +84,7 @@ enum status crontab_load(const char *root, const char *path, struct crontab **re
     buffer_init(&crontab->memory, LINES_MAX * sizeof *crontab->lines);
     buffer_init(&crontab->secrets, SECRETS_SIZE_MAX);
     const enum status status = read_lines(crontab, err);
-    if (status == STATUS_OK)
+    if (status == STATUS_OK || crontab->is_too_large)
         *ret = crontab;
     else
         crontab_free(crontab);

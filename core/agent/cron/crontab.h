@@ -23,11 +23,14 @@ struct crontab {
     struct crontab_line *lines; /* in the order of the file; in `memory` */
     size_t count;
     struct buffer memory, secrets;
-    bool is_old; /* when it was read; so any later change gives it another time */
+    bool is_too_large; /* it has no lines then */
+    bool is_old;       /* when it was read; so any later change gives it another time */
 };
 
-/* NOT_FOUND: the path has no regular file, or is not that of a crontab. */
+/* NOT_FOUND: the path has no regular file, or is not that of a crontab. TOO_LARGE also sets *ret, so that the
+ * caller need not read such a file again. */
 must_use enum status crontab_load(const char *root, const char *path, struct crontab **ret, struct error *err);
+must_use enum status crontab_check_size(const struct crontab *crontab, struct error *err); /* repeats that error */
 void crontab_free(struct crontab *crontab); /* accepts NULL; erases the secrets */
 /* False: the file may have changed. */
 bool crontab_is_current(const struct crontab *crontab);

@@ -35,7 +35,7 @@ static enum status load(struct adoptions *adoptions, const char *path, const str
             return err->code;
     }
     *ret = *slot;
-    return STATUS_OK;
+    return crontab_check_size(*slot, err);
 }
 
 static enum status find_place(struct adoptions *adoptions, const struct adoption *adoption, struct place *ret,

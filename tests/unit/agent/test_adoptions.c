@@ -467,6 +467,25 @@ static void a_missing_home_stops_no_command(void **state)
     }
 }
 
+static void a_file_with_too_many_lines_fails_each_start(void **state)
+{
+    struct adopted_start start;
+    struct buffer text;
+    (void)state;
+    adopt_first();
+    buffer_init(&text, CRON_FILE_SIZE_MAX);
+    buffer_append_string(&text, HEAD MARK_1 FIRST);
+    for (int i = 0; i < 2 * CRON_INVENTORY_ENTRIES_MAX; i++)
+        buffer_append_string(&text, "@reboot root x\n");
+    put(TAB, text.data);
+    buffer_deinit(&text);
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(prepare("{}", INT64_MAX, &start), STATUS_TOO_LARGE);
+    put(TAB, HEAD MARK_1 FIRST);
+    assert_int_equal(prepare("{}", INT64_MAX, &start), STATUS_OK);
+    adopted_start_deinit(&start);
+}
+
 /* --- other users --- */
 
 static void put_of_ann(const char *text)
@@ -572,6 +591,7 @@ int main(void)
         CASE(a_marker_that_an_editor_brings_back_goes_again),
         CASE(a_start_gets_the_secrets_of_its_line),
         CASE(a_job_continues_after_the_clock_was_set_back),
+        CASE(a_file_with_too_many_lines_fails_each_start),
         CASE(a_missing_home_stops_no_command),
         CASE(only_the_agents_own_lock_holds_it_up),
         CASE(a_busy_file_holds_up_no_other),
