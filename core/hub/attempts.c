@@ -241,6 +241,8 @@ void attempts_work(struct hub *hub, struct agent *agent)
     for (struct hub_place *place = agent->attempts.first, *next; place != NULL; place = next) {
         struct held *held = OWNER_OF(place, held, of_agent);
         next = place->next;
+        if (decided_give_back(hub, held))
+            continue;
         if (held->is_deferred)
             decided_propose(hub, held);
         if (held->is_stale && held->is_decided) {

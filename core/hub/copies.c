@@ -40,7 +40,9 @@ struct known_copy {
     bool is_unconfirmed; /* the state may lack these values */
     bool is_proposed;    /* they are in the batch that is on its way */
     bool is_answer;      /* to an order, so that the limit does not count them */
+    bool is_declined;    /* a drop has answered the JOB, which causes the next JOB */
     bool awaits_stamp;   /* a COPY without `sent_stamp` is older than the JOB */
+    bool is_unknown;     /* the stage of its row */
     bool is_document_asked;
     uint8_t order; /* the newest on this link: LINK_JOB, LINK_DROP; 0: none */
     int64_t order_epoch;
@@ -208,6 +210,7 @@ void copies_take(struct hub *hub, struct agent *agent, const struct link_copy *s
         return;
     }
     copy->is_answer |= copy->awaits_stamp;
+    copy->is_declined |= copy->awaits_stamp && said->stage == LINK_COPY_DROPPED;
     copy->awaits_stamp = false;
     copy->is_listed = true;
     copy->stage = (uint8_t)said->stage;
@@ -223,6 +226,12 @@ bool copies_is_unconfirmed(const struct agent *agent, const struct id *job)
 {
     const struct known_copy *copy = map_get(&agent->copies.by_job, job, sizeof *job);
     return copy != NULL && copy->is_listed && copy->is_unconfirmed;
+}
+
+bool copies_is_unknown(const struct agent *agent, const struct id *job)
+{
+    const struct known_copy *copy = map_get(&agent->copies.by_job, job, sizeof *job);
+    return copy != NULL && copy->is_unknown;
 }
 
 /* False: the copy is between two stages that the state knows. `row` NULL: there is none. */
@@ -255,7 +264,7 @@ static void note_confirmed(struct known_copy *copy)
 {
     free(copy->texts);
     copy->texts = NULL;
-    copy->is_unconfirmed = copy->is_answer = false;
+    copy->is_unconfirmed = copy->is_answer = copy->is_declined = false;
 }
 
 void confirmations_encode(struct hub *hub, struct lane *lane, struct buffer *out)
@@ -373,6 +382,13 @@ static void let_go(struct hub *hub, struct known_copy *copy)
     copy_free(hub, copy);
 }
 
+static bool may_confirm(const struct hub *hub, const struct known_copy *copy)
+{
+    if (copy->is_declined)
+        return agent_may_change(hub, copy->agent);
+    return copy->is_answer || hub_may_spend(hub, &copy->agent->spent.confirmations_ms, CONFIRM_BURST, CONFIRM_EVERY_MS);
+}
+
 /* False: not now. */
 static bool compare(struct hub *hub, struct known_copy *copy)
 {
@@ -384,8 +400,9 @@ static bool compare(struct hub *hub, struct known_copy *copy)
     const struct copy_row *row = status == STATUS_OK ? &found : NULL;
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return false;
+    copy->is_unknown = row != NULL && row->stage == COPY_UNKNOWN;
     if (copy->is_unconfirmed && describe(copy, row, &item) && copy_confirmation_is_news(row, &item)) {
-        if (!copy->is_answer && !hub_may_spend(hub, &agent->spent.confirmations_ms, CONFIRM_BURST, CONFIRM_EVERY_MS))
+        if (!may_confirm(hub, copy))
             return false;
         lane_add(hub, LANE_COPY, &copy->place);
         return true;

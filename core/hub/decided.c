@@ -14,23 +14,34 @@ enum {
     BATCH_TEXTS_MAX = 128 * 1024,
 };
 
-/* If the state cannot be read, apply decides. */
-static bool has_row(const struct hub *hub, const struct agent *agent, const struct id *job)
+/* What a node does with a report on a job. */
+enum verdict {
+    VERDICT_PROPOSE,
+    VERDICT_WAIT,   /* the row may follow from the agent's list, or the state cannot be read */
+    VERDICT_RETURN, /* the agent keeps it for an import */
+    VERDICT_REJECT, /* spares the log what apply would ignore */
+};
+
+static enum verdict judge(const struct hub *hub, const struct agent *agent, const struct id *job)
 {
     struct state_view view;
     struct copy_row row;
-    struct error ignored;
+    struct error ignored; /* the report waits */
     if (state_view_begin(cluster_state(hub->config.cluster), &view, &ignored) != STATUS_OK)
-        return true;
+        return VERDICT_WAIT;
     enum status status = state_get_copy(&view, job, agent->serial, &row, &ignored);
     state_view_end(&view);
-    return status != STATUS_NOT_FOUND;
+    if (status == STATUS_OK && row.stage == COPY_UNKNOWN)
+        return VERDICT_RETURN;
+    if (status == STATUS_OK ? !copy_is_live(&row) && copies_is_unconfirmed(agent, job)
+                            : status != STATUS_NOT_FOUND || copies_is_unconfirmed(agent, job))
+        return VERDICT_WAIT;
+    return status == STATUS_OK ? VERDICT_PROPOSE : VERDICT_REJECT;
 }
 
-/* Spares the log what apply would ignore. After a restore, the row may follow from the agent's list. */
-static bool has_copy(const struct hub *hub, const struct agent *agent, const struct id *job)
+static void give_back(struct hub *hub, struct agent *agent, const struct id *job)
 {
-    return copies_is_unconfirmed(agent, job) || has_row(hub, agent, job);
+    agent_send(hub, agent, LINK_KEEP, &(struct link_order){.job = *job});
 }
 
 /* `held`: one for a change of the state; or NULL. Returns NULL if the report is not taken. */
@@ -59,17 +70,31 @@ static void reject(struct hub *hub, struct agent *agent, const struct link_attem
         agent_send(hub, agent, LINK_ACK, id);
 }
 
+/* False: the report has its answer. */
+static bool admit(struct hub *hub, struct agent *agent, const struct id *job, const struct link_attempt *id,
+                  bool is_result)
+{
+    const enum verdict verdict = judge(hub, agent, job);
+    if (verdict == VERDICT_RETURN)
+        give_back(hub, agent, job);
+    else if (verdict == VERDICT_REJECT)
+        reject(hub, agent, id, is_result);
+    return verdict == VERDICT_PROPOSE || verdict == VERDICT_WAIT;
+}
+
 /* Adds the attempt if it is new. NULL: the report has no effect. */
 static struct held *find_attempt(struct hub *hub, struct agent *agent, const struct link_report *message)
 {
     const struct link_attempt id = {message->report.execution, message->report.attempt};
     const struct id run = due_run_id(&message->job, message->due_ms);
     struct held *held = held_find(agent, &id);
-    if (message->report.kind == REPORT_RELEASED || id_compare(&run, &id.run) != 0 ||
-        ((held == NULL || !held->is_decided) && !has_copy(hub, agent, &message->job))) {
-        reject(hub, agent, &id, message->report.kind != REPORT_STARTED);
+    const bool is_result = message->report.kind != REPORT_STARTED;
+    if (message->report.kind == REPORT_RELEASED || id_compare(&run, &id.run) != 0) {
+        reject(hub, agent, &id, is_result);
         return NULL;
     }
+    if ((held == NULL || !held->is_decided) && !admit(hub, agent, &message->job, &id, is_result))
+        return NULL;
     if (held != NULL && (held->stage != HELD_OPEN || (held->is_known && !held->is_decided)))
         return NULL; /* a repeat; or the cluster has assigned the same attempt, which has its own ACK */
     return held != NULL && held->is_decided ? held : hold(hub, agent, held, &id, &message->job);
@@ -103,11 +128,11 @@ void decided_take_report(struct hub *hub, struct agent *agent, const struct link
 void decided_take_range(struct hub *hub, struct agent *agent, const struct link_range *range)
 {
     const struct link_attempt id = {range->job, range->number};
-    if (range->outcome >= RUN_STATUS_COUNT || !has_copy(hub, agent, &range->job)) {
+    if (range->outcome >= RUN_STATUS_COUNT) {
         reject(hub, agent, &id, true);
         return;
     }
-    struct held *held = hold(hub, agent, NULL, &id, &range->job);
+    struct held *held = admit(hub, agent, &range->job, &id, true) ? hold(hub, agent, NULL, &id, &range->job) : NULL;
     if (held == NULL)
         return;
     held->due = (struct held_due){.job = range->job,
@@ -147,8 +172,10 @@ static bool try_propose(struct hub *hub, struct held *held)
 {
     const struct lane *backlog = &hub->lanes[LANE_BACKLOG];
     const struct held *before = held->stage != HELD_OPEN ? result_before(held) : NULL;
-    if ((before != NULL && before->place.queue == NULL) ||
-        (copies_is_unconfirmed(held->agent, &held->due.job) && !has_row(hub, held->agent, &held->due.job)))
+    if (before != NULL && before->place.queue == NULL)
+        return false;
+    const enum verdict verdict = judge(hub, held->agent, &held->due.job);
+    if (verdict == VERDICT_WAIT || verdict == VERDICT_RETURN)
         return false;
     held->due.is_backlog |=
         before != NULL && (before->place.queue == &backlog->waiting || before->place.queue == &backlog->sent);
@@ -164,6 +191,16 @@ void decided_propose(struct hub *hub, struct held *held)
     agent->has_waiting |= held->is_deferred;
     if (!held->is_deferred)
         agent->spent.reports_ms = spent_ms;
+}
+
+bool decided_give_back(struct hub *hub, struct held *held)
+{
+    if (!held->is_decided || !(held->is_deferred || held->stage == HELD_FETCHING) ||
+        !copies_is_unknown(held->agent, &held->due.job) || judge(hub, held->agent, &held->due.job) != VERDICT_RETURN)
+        return false;
+    give_back(hub, held->agent, &held->due.job);
+    held_free(hub, held);
+    return true;
 }
 
 static struct due_report describe(const struct held *held)

@@ -261,6 +261,8 @@ void reports_settle(struct hub *hub, struct hub_place *place, bool has_failed);
 void decided_take_report(struct hub *hub, struct agent *agent, const struct link_report *message);
 void decided_take_range(struct hub *hub, struct agent *agent, const struct link_range *range);
 void decided_propose(struct hub *hub, struct held *held); /* or defers it */
+/* Frees a report that waits, if the cluster does not know its copy. The agent sends it again after an import. */
+bool decided_give_back(struct hub *hub, struct held *held);
 void decided_encode(struct hub *hub, struct lane *lane, struct buffer *out);
 void decided_settle(struct hub *hub, struct hub_place *place, bool has_failed);
 
@@ -268,6 +270,7 @@ void decided_settle(struct hub *hub, struct hub_place *place, bool has_failed);
 void copies_take(struct hub *hub, struct agent *agent, const struct link_copy *said);
 void copies_changed(struct hub *hub, const struct state_change *change);     /* any change */
 bool copies_is_unconfirmed(const struct agent *agent, const struct id *job); /* the agent lists it; the state may not */
+bool copies_is_unknown(const struct agent *agent, const struct id *job); /* when it was last compared; reads no row */
 void copies_mark_all(struct hub *hub, struct agent *agent);
 void copies_refresh_jobs(struct hub *hub, struct turn_slice slice);
 void copies_work(struct hub *hub, struct agent *agent);

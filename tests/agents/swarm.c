@@ -31,6 +31,8 @@ static const char usage[] =
     "  due start|end JOB DUE_MS     report on a due time of an autonomous job\n"
     "  backlog R S STEP_MS LAST_MS  for each copy: a range of R due times, then S single ones\n"
     "  invent N                     list N jobs that the cluster does not know\n"
+    "  claim JOB                    list this job\n"
+    "  give back                    answer each further JOB with a drop\n"
     "  inventory N good|damaged\n";
 
 enum { PRINT_EVERY_MS = 50, CALLS_AT_ONCE = 64 };
@@ -204,7 +206,7 @@ static bool print_counts(void)
     (void)printf("{\"event\":\"counts\"");
     COUNT(up), COUNT(links), COUNT(resumed), COUNT(assigned), COUNT(acknowledged), COUNT(cancelled);
     COUNT(refused), COUNT(closed), COUNT(flooded);
-    COUNT(jobs), COUNT(drops), COUNT(forgotten), COUNT(results), COUNT(pieces);
+    COUNT(jobs), COUNT(drops), COUNT(forgotten), COUNT(kept), COUNT(results), COUNT(pieces);
     (void)puts("}");
     return false;
 }

@@ -33,7 +33,7 @@ struct swarm {
     const char *socket, *address, *claimed_name, *machine, *boot, *journal;
     uint32_t level, exit_code, started_ms;
     uint32_t entries, edition; /* of each inventory */
-    bool holds, is_verbose, calls_once, is_deaf, is_away, is_inventory_damaged;
+    bool holds, is_verbose, calls_once, is_deaf, is_away, gives_back, is_inventory_damaged;
     enum link_type flood; /* LINK_UNKNOWN: none */
     int epoll_fd;
     struct heap timers; /* of hosts with a connection; they come first, so that a burst of calls delays no beat */
@@ -41,7 +41,7 @@ struct swarm {
     struct random random;
     struct swarm_counts {
         uint64_t up, links, resumed, assigned, acknowledged, cancelled, refused, closed, flooded;
-        uint64_t jobs, drops, forgotten, results, pieces;
+        uint64_t jobs, drops, forgotten, kept, results, pieces;
     } counts;
 };
 

@@ -203,6 +203,8 @@ static void on_job(struct swarm *swarm, struct swarm_host *host, const struct li
                                job.start_after_ms,
                                .is_adopted = job.cron_entry.size > 0,
                                .start_after_ms = job.start_after_ms};
+    if (swarm->gives_back)
+        *said = (struct link_copy){order->job, order->stamp, .stage = LINK_COPY_DROPPED, .last_due_ms = INT64_MAX / 2};
     memcpy(said->name, job.spec.name, sizeof said->name);
     link_encode(LINK_COPY, said, &host->plain);
     swarm->counts.jobs++;
@@ -234,6 +236,8 @@ void swarm_copies_receive(struct swarm *swarm, struct swarm_host *host, const st
         *copy = copies[count - 1];
         host->copies.size -= sizeof *copy;
         swarm->counts.forgotten++;
+    } else if (m->type == LINK_KEEP) {
+        swarm->counts.kept++;
     } else if (m->type == LINK_ASK) {
         on_ask(swarm, host, &m->piece);
     } else if (m->type == LINK_ACK && host->unanswered > 0) {
@@ -290,6 +294,13 @@ bool swarm_copies_obey(struct swarm *swarm, struct swarm_host *host, const char 
         message.due_ms = at_ms;
         host->unanswered += message.report.kind == REPORT_FINISHED;
         report(swarm, host, message);
+    } else if (sscanf(line, "claim %39s", id) == 1 && id_parse("job_", id, strlen(id), &message.job)) {
+        struct link_copy *said = &copy_need(host, &message.job)->said;
+        *said =
+            (struct link_copy){message.job, .stamp = 1, .version = 1, .changed_ms = 1000, .stage = LINK_COPY_ACTIVE};
+        link_encode(LINK_COPY, said, &host->plain);
+    } else if (strncmp(line, "give back", 9) == 0) {
+        swarm->gives_back = true;
     } else if (sscanf(line, "invent %u", &count) == 1) {
         invent(host, count);
     } else if (sscanf(line, "inventory %u %7s", &swarm->entries, word) == 2) {

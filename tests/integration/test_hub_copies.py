@@ -136,6 +136,28 @@ class Copies(TestCase):
             self.assertEqual(self.node.ended(run["id"])["hosts"]["failed"], 1)
             self.assertEqual(owner.reach(results=1).counts["assigned"], 0)
 
+    def test_a_host_that_claims_a_foreign_job_cannot_report_on_it(self):
+        with self.swarm("real"), self.swarm("liar") as liar:
+            job, due_ms = self.job("real")["id"], int(time.time() + 1) * 1000
+            liar.order(f"claim {job}\ndue end {job} {due_ms}")  # the first result comes before the row
+            liar.reach(kept=1).order(f"due end {job} {due_ms}")
+            self.assertEqual(liar.reach(kept=2).counts["results"], 0)
+            self.node.post("/api/v1/host-jobs/drop", {"job": job, "host": "liar-1"})
+            liar.reach(forgotten=1).order(f"due end {job} {due_ms}")
+            liar.reach(results=1)
+            self.assertEqual(self.node.executions("real"), [])
+
+    def test_a_host_that_drops_each_copy_cannot_fill_the_log(self):
+        begin = time.monotonic()
+        with self.swarm("again") as swarm, self.swarm("other"):
+            self.job("again")
+            swarm.order("give back\ninvent 1")
+            wait_for(lambda: self.node.get("/api/v1/host-jobs?host=again-1&stage=unknown").json["copies"], "the swarm to obey")
+            self.node.patch("/api/v1/jobs/again", {"timeout": "5m"})
+            swarm.reach(jobs=20)
+            self.assertEqual(self.node.ended(run_on(self.node, "other", "other-1"))["status"], "success")
+            self.assertLess(swarm.reach(jobs=20).counts["jobs"], 23 + (time.monotonic() - begin) / 2)
+
     def test_a_backlog_is_acknowledged_and_merged(self):
         with self.swarm("back", hosts=3) as swarm:
             self.job("back")

@@ -29,6 +29,7 @@ static const struct member_field copy_fields[] = {
     INT(21, copy_row, is_unsent),
     INT(22, copy_row, unsent_link),
     INT(23, copy_row, wants_document),
+    INT(24, copy_row, was_unknown),
 };
 #define COUNTS(type)                                                                                                   \
     INT(1, type, counts[0]), INT(2, type, counts[1]), INT(3, type, counts[2]), INT(4, type, counts[3]),                \
@@ -96,6 +97,11 @@ static bool is_not_yet_adopted(const struct copy_row *copy)
 bool copy_is_live(const struct copy_row *copy)
 {
     return copy->stage != COPY_DROPPED && !copy->is_refused;
+}
+
+bool copy_may_report(const struct copy_row *copy)
+{
+    return copy->stage != COPY_UNKNOWN && !copy->was_unknown;
 }
 
 bool copy_covers(const struct copy_row *copy, int64_t due_ms)

@@ -56,6 +56,7 @@ struct copy_row {
     int64_t wants_document;    /* UNKNOWN, NEWER: 1: the agent is to send the document of the job */
     /* For apply: */
     int64_t earlier_after_ms, earlier_last_ms; /* the due times of earlier copies on this host lie in between */
+    int64_t was_unknown;                       /* 1: it was UNKNOWN, and no import has followed */
     int64_t ordered_ms;                        /* an order overrides what the agent has from before this time */
     int64_t is_unsent, unsent_link;            /* no node can have sent it while the host is lost with this link */
 };
@@ -64,6 +65,7 @@ must_use enum status copy_row_decode(const struct id *job, uint32_t host, struct
                                      struct error *err);
 bool copy_is_live(const struct copy_row *copy);                /* the agent has it, or may have or get it */
 bool copy_covers(const struct copy_row *copy, int64_t due_ms); /* the agent decides that time, or may have */
+bool copy_may_report(const struct copy_row *copy);             /* false if only the agent says that it has the job */
 bool copy_takes_triggers(const struct copy_row *copy);         /* of an adopted job: the line is a comment there */
 
 /* The job of an UNKNOWN or NEWER copy, for its import. It is deleted when the copy changes. */

@@ -3,6 +3,7 @@
 
 void copy_enter(struct job_of_copies *j, struct copy_row *copy, enum copy_stage stage)
 {
+    copy->was_unknown = stage != COPY_PENDING && !copy_may_report(copy);
     copy->stage = stage;
     copy->since_ms = j->a->wall_ms;
     copy->epoch = ++j->census.epoch;

@@ -158,7 +158,7 @@ static enum status find_job(struct reporting *p)
     p->job = 0;
     enum status status = state_get_copy(&view, &p->item.job, p->item.host, &copy, a->err);
     if (!status)
-        status = apply_get(a, STATE_JOBS, KEY_BYTES(p->item.job), &row);
+        status = copy_may_report(&copy) ? apply_get(a, STATE_JOBS, KEY_BYTES(p->item.job), &row) : STATUS_NOT_FOUND;
     if (!status)
         status = job_row_decode(row, &job, a->err);
     if (!status)
