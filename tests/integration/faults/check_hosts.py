@@ -24,6 +24,8 @@ FREEZES = "freezes"    # commands and their supervisors stand still
 FILLS = "fills"        # the agent's disk is full
 DELAYS = "delays"      # nodes fail or restart: assignments and reports come later, and nothing is lost
 MISDATES = "misdates"  # the clock of a node is far off; a leader stamps entries with it until it has handed over
+MISLEADS = "misleads"  # the clock of the host is wrong by `offset_s`
+ROLLS_BACK = "rolls back"  # the host forgets what it has started in the last seconds
 
 RECONNECT_S = 25    # after the end of a fault: the longest wait of an agent, and a dial that gets no answer
 LEASE_S = 30        # of a movable run

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Callable
 
 import faults
-from check_hosts import CRASHES, FILLS, FREEZES, KILLS, SILENCES
+from check_hosts import CRASHES, FILLS, FREEZES, KILLS, MISLEADS, ROLLS_BACK, SILENCES
 from harness import wait_for
 from host_machines import FIRST_NUMBER, send
 from network import address, run
@@ -64,7 +64,7 @@ def reboot(host, _):
     host.power_on()
 
 
-@fault(SILENCES, KILLS)
+@fault(SILENCES, KILLS, ROLLS_BACK)
 def old_journal(host, _):
     """The machine boots from a copy of its disk. If a command begins within 6 s, the copy's journal lacks that running attempt."""
     copy, frozen, begin = host.folder / "old-data", host.freeze(), time.monotonic()
@@ -136,9 +136,10 @@ def full_host_disk(host, _):
     host.size_disk()
 
 
-@fault()
+@fault(MISLEADS)
 def wrong_host_clock(host, rng):
     seconds = rng.choice((-1, 1)) * rng.choice((3, 90, 3600, 400 * 86400))
     host.set_control(clock_offset_s=seconds)
+    host.last_offset_s = seconds
     yield f"{seconds:+} s"
     host.set_control()

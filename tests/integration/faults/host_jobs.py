@@ -32,14 +32,16 @@ KINDS = {
 
 
 class HostJobs:
+    kinds = KINDS
+
     def __init__(self, cluster):
         self.node, self.folder = cluster.nodes[0], cluster.folder
         self.jobs = {}
         run("gcc", "-O1", "-Wall", "-Werror", "-o", self.folder / "trace", HERE / "trace.c")
         (self.folder / "traces").touch()
 
-    def create(self):
-        for name, (period_s, seconds, failing_percent, more) in KINDS.items():
+    def create(self, kinds=None):
+        for name, (period_s, seconds, failing_percent, more) in (kinds or self.kinds).items():
             document = {"name": name, "schedule": f"*/{period_s} * * * * *" if period_s else "@manually",
                         "concurrency": "allow", **NO_SLOT_MISSED, "retry_policy": {"max_attempts": 1}, **more,
                         "command": f"exec {self.folder}/trace {self.folder} {seconds * 1000:.0f} {failing_percent}"}
@@ -66,7 +68,7 @@ class HostJobs:
 
     def resume(self):
         """Undoes finish()."""
-        (self.folder / "finish").unlink()
+        (self.folder / "finish").unlink(missing_ok=True)
         for name, job in self.jobs.items():
             answer = certain(lambda n=name, j=job: self.node.request("PATCH", f"{JOBS}/{n}", {"schedule": j["schedule"]}))
             assert answer.status == 200, answer

@@ -34,7 +34,7 @@ def send(pids, number):
 class Host(Machine):
     def __init__(self, cluster, number, name):
         super().__init__(cluster, number, name)
-        self.network, self.process = cluster.network, None
+        self.network, self.process, self.last_offset_s = cluster.network, None, 0
         self.network.connect(number)
         (self.data / "agent.yaml").touch(0o600)
         (self.data / "agent.yaml").write_text("users: [root]\n")

@@ -17,8 +17,10 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 # pylint: disable=wrong-import-position
+import check_autonomous
 import check_hosts
 import network as net
+from autonomous_jobs import AutonomousJobs, backlog
 from check_hosts import DELAYS, MISDATES, OPEN
 from faults import FAULTS, KINDS, run_for
 from harness import instant, wait_for
@@ -35,6 +37,8 @@ REBOOTS = ("reboot", "old_journal")
 OTHER_OUTAGES = (*REBOOTS, "pause_machine")
 HOST_FAULTS_AT_ONCE = 4
 MUST_HAPPEN = ("success", "moved", "at the limit of at_once", "past its first hosts", "skipped (rollout_stopped)", "skipped (host_absent)")
+MUST_HAPPEN_AUTONOMOUS = ("decided by the agent", "decided by the cluster", "run without a link")
+SLOW_SYNC_S = 0.2
 HEALED_S = 90  # time for every run to end after the faults
 
 
@@ -68,6 +72,7 @@ class Test:
         self.cluster = Cluster(folder, self.network, 3, chosen.backend, takes_agents=True)
         self.hosts = [Host(self.cluster, FIRST_NUMBER + index, name) for index, name in enumerate(NAMES)]
         self.jobs = HostJobs(self.cluster)
+        self.autonomous = AutonomousJobs(self.cluster, random.Random(chosen.seed))
 
     def read(self, path, member):
         return self.cluster.nodes[0].read_list(path, member)
@@ -85,6 +90,7 @@ class Test:
         with self.recorded(name, host.name, HOST_FAULTS[name].effects), HOST_FAULTS[name].happen(host, self.rng) as detail:
             say(f"{name}: {host.name} {detail}")
             yield
+        self.faults[-1]["offset_s"] = host.last_offset_s
         if name in REBOOTS:
             self.booted[host] = self.faults[-1]
 
@@ -118,7 +124,23 @@ class Test:
                 wait_for(lambda h=host: h.name in self.with_status("lost"), f"{host.name} to be lost", PATIENCE_S)
             say("the hosts that are away are lost")
             run_for(3)
+            for node in self.cluster.nodes:
+                node.set_control(sync_delay_s=SLOW_SYNC_S)
         say("the outage is over")
+        self.interrupt_backlog(away)
+
+    def interrupt_backlog(self, hosts):
+        """Kills the leader while a host that has returned sends its results. Slow disks make that last long enough."""
+        leader = self.cluster.await_leader()
+        with self.recorded("kill_leader", None, [DELAYS]):
+            host = wait_for(lambda: next((h for h in hosts if h.status()["state"] == "connected"), None), "a host to return", PATIENCE_S)
+            run_for(self.autonomous.rng.uniform(0, 2 * SLOW_SYNC_S))
+            say(f"kill_leader: {leader.name}; {host.name} has a backlog of {backlog(host)}")
+            leader.kill9()
+            for node in self.cluster.nodes:
+                node.set_control()
+            leader.start()
+            self.cluster.settle()
 
     def with_status(self, status):
         return {host["name"] for host in self.read("/api/v1/hosts", "hosts") if host["status"] == status}
@@ -127,6 +149,7 @@ class Test:
         with ExitStack() as stack:
             for host, name in zip(hosts, names):
                 stack.enter_context(self.host_fault(name, host))
+            say(f"handover: {self.autonomous.hand_over(hosts)}")
             stack.enter_context(self.node_fault(node_fault))
             run_for(self.rng.uniform(1.5, 6))
         say("over")
@@ -167,15 +190,22 @@ class Test:
     def restore(self):
         """The old cluster goes on after the snapshot, so the hosts have attempts and results that the restored one does not know."""
         self.jobs.resume()
+        self.autonomous.resume()
         resumed_at = time.time()
         wait_for(lambda: any(t["job"] == "forbid" and t["begin"] > resumed_at for t in self.jobs.traces()), "a long rollout", PATIENCE_S)
         with self.node_fault(FAULTS["restore"]):
+            self.autonomous.create_forgotten()
             run_for(self.rng.uniform(6, 12))
         restored_at = time.time()
         say("restored")
-        wait_for(lambda: {t["host"] for t in self.jobs.traces() if instant(t["slot"]) > restored_at} == set(NAMES),
+        self.autonomous.import_forgotten()
+        wait_for(lambda: {t["host"] for t in self.jobs.traces() if t["job"] in self.jobs.jobs and instant(t["slot"]) > restored_at} == set(NAMES),
                  "each host to run a job of the restored cluster", PATIENCE_S)
+        self.autonomous.finish()
         self.jobs.finish()
+        for job in self.autonomous.jobs.values():
+            job["since"] = restored_at  # the old cluster has acknowledged earlier results
+        self.judge_autonomous("autonomous-restored.json", ("decided by the agent",))
         runs = self.await_end(lambda run: run["status"] in OPEN)  # hosts stay unknown for good
         verdict = check_hosts.judge_restore(self.save_history(runs, "history-restored.json"))
         self.conclude(verdict, runs, ("lost in the restore",))
@@ -197,18 +227,34 @@ class Test:
         self.join()
         self.agents_level = self.read("/api/v1/hosts", "hosts")[0]["feature_level"]
         self.jobs.create()
+        self.autonomous.create()
         say("all hosts have joined")
         run_for(3)
         for _ in range(self.chosen.rounds):
             self.play_round()
+        self.autonomous.finish()
         self.jobs.finish()
+        self.judge_autonomous("autonomous.json", MUST_HAPPEN_AUTONOMOUS)
         runs = self.await_end(lambda run: run["status"] in OPEN or run.get("hosts", {}).get("unknown"))
         self.conclude(check_hosts.judge(self.save_history(runs, "history.json")), runs, MUST_HAPPEN)
         if self.chosen.rounds > 1 and not self.problems:
             self.restore()
 
-    def read_runs(self, node):
-        runs = {name: node.read_list(f"{JOBS}/{name}/executions", "executions") for name in self.jobs.jobs}
+    def judge_autonomous(self, file_name, must_happen):
+        jobs = self.autonomous.jobs
+        for host in self.hosts:
+            wait_for(lambda h=host: not backlog(h) and not any(c["running"] + c["waiting"] for c in h.status().get("autonomous", {}).get("jobs", ())),
+                     f"{host.name} to report its autonomous runs", PATIENCE_S)
+        history = {"hosts": NAMES, "jobs": jobs, "runs": self.read_runs(self.cluster.nodes[0], jobs), "ranges": self.autonomous.ranges(NAMES),
+                   "read_at": time.time(), "traces": self.jobs.traces(), "faults": self.faults}
+        (self.folder / file_name).write_text(json.dumps(history))
+        verdict = check_autonomous.judge(history)
+        self.problems += verdict.lines()
+        self.problems += [f"the test shows too little: no due time was {what}" for what in must_happen if not verdict.counts[what]]
+        say("autonomous jobs: " + ", ".join(f"{what} {count}" for what, count in sorted(verdict.counts.items())))
+
+    def read_runs(self, node, names=None):
+        runs = {name: node.read_list(f"{JOBS}/{name}/executions", "executions") for name in names or self.jobs.jobs}
         for run in (run for some in runs.values() for run in some if "hosts" in run):
             run["host_runs"] = node.read_list(f"/api/v1/executions/{run['id']}/hosts", "hosts")
         return runs
