@@ -204,7 +204,8 @@ static void on_job(struct swarm *swarm, struct swarm_host *host, const struct li
                                .is_adopted = job.cron_entry.size > 0,
                                .start_after_ms = job.start_after_ms};
     if (swarm->gives_back)
-        *said = (struct link_copy){order->job, order->stamp, .stage = LINK_COPY_DROPPED, .last_due_ms = INT64_MAX / 2};
+        *said = (struct link_copy){order->job, order->stamp, .stage = LINK_COPY_DROPPED,
+                                   .last_due_ms = said->last_due_ms + 86400000};
     memcpy(said->name, job.spec.name, sizeof said->name);
     link_encode(LINK_COPY, said, &host->plain);
     swarm->counts.jobs++;
