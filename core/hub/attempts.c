@@ -9,6 +9,7 @@ enum {
     LEASE_USEFUL_MS = 1500,                     /* that a new attempt must have besides its grace period */
     LEASE_GRACE_MAX_MS = HOST_LEASE_MAX_MS / 2, /* the lease of a node may be much longer than that of a host */
     SMALL_ASSIGNMENT = 4096, /* bytes; it is sent also while slow readers use up CHANNELS_UNSENT_MAX */
+    DEFERRED_AT_ONCE = 512,  /* reports that one step tries in vain; an honest agent has fewer results without an ACK */
 };
 
 static bool is_same(const struct link_attempt *a, const struct link_attempt *b)
@@ -235,6 +236,7 @@ static void walk(struct hub *hub, struct agent *agent)
 
 void attempts_work(struct hub *hub, struct agent *agent)
 {
+    uint32_t deferred = 0;
     if (agent->needs_walk && has_room(agent))
         walk(hub, agent);
     agent->has_waiting = false;
@@ -243,8 +245,10 @@ void attempts_work(struct hub *hub, struct agent *agent)
         next = place->next;
         if (decided_give_back(hub, held))
             continue;
-        if (held->is_deferred)
+        if (held->is_deferred && deferred < DEFERRED_AT_ONCE) {
             decided_propose(hub, held);
+            deferred += held->is_deferred;
+        }
         if (held->is_stale && held->is_decided) {
             compare_decided(hub, held);
         } else if (held->is_stale && !compare(hub, held)) {

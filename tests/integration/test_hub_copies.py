@@ -98,6 +98,20 @@ class Copies(TestCase):
             swarm.order("inventory 0 good")
             wait_for(lambda: not self.entries("same-1"), "the inventory to be turned off")
 
+    def test_a_node_with_other_settings_does_not_replace_a_copy(self):
+        with tempfile.TemporaryDirectory() as folder, Node(config=f"agents: {{socket: {folder}/s}}\n") as node:
+            with Swarm(None, socket=f"{folder}/s", prefix="set-") as swarm:
+                swarm.reach(up=1)
+                node.create(name="set", schedule=NEVER, command="true", autonomous=True, placement={"hosts": ["set-1"]})
+                wait_for(lambda: [c for c in node.get("/api/v1/jobs/set/hosts").json["copies"] if c["stage"] == "active"], "the copy")
+                node.stop()
+                node.config += "scheduler: {misfire_threshold: 30s, grace: 3s}\noutput: {replicated_bytes: 2KiB}\n"
+                node.start()
+                swarm.reach(links=2)
+                self.assertEqual(node.ended(run_on(node, "later", "set-1"))["status"], "success")
+                self.assertFalse(node.get("/api/v1/jobs/set/hosts").json["copies"][0]["lags"])
+                self.assertEqual(swarm.reach(assigned=1).counts["jobs"], 1)
+
     def test_a_host_that_was_away_gets_edits_and_drops(self):
         with self.swarm("away") as swarm:
             self.job("away")
