@@ -263,7 +263,7 @@ class Hosts(PageCase):
         self.go("cron?host=app-1", "backup --all")
         page.press("Choose /usr/local/bin/backup --all", "input")
         page.press("Preview adoption")
-        page.sees(r"(?s)Adopt 1 line\?.*will be adopted\s+app-1 in")
+        page.sees(r"(?s)Adopt 1 line\?.*Will be adopted on 1 host\s+app-1 in")
         self.go("cron", "Differs from")
         page.press("Adopt all")
         page.sees(r"(?s)Adopt 6 lines\?.*1 entry stays unchanged")
@@ -275,6 +275,10 @@ class Hosts(PageCase):
         common, twin, clean, _ = (entry["job"] and entry["job"]["name"] for entry in node.get("/api/v1/cron/entries").json["entries"])
         self.go(f"jobs/{clean}", r"(?s)Copies on 3 hosts.*Adopted from cron: /etc/cron.d/clean:\d.*app-1\s+(Stage: )?active")
         self.inspect("job-adopted")
+        page.press("Edit")
+        page.write("What it is for", "cleans up")
+        page.press("Save")
+        page.sees(f"{clean} is saved")
         page.press("Release to cron")
         page.press("Release 3 lines")
         self.go(f"jobs/{twin}", "Copies on 1 host")
@@ -311,7 +315,7 @@ class Hosts(PageCase):
     def hand_over(self):
         page, node = self.page, self.node
         self.go("new?host=app-*", "New job")
-        for label, text in (("Name", "alone"), ("Command", "true"), ("Schedule", "@yearly")):
+        for label, text in (("Name", "alone"), ("Command", "true"), ("Schedule", "@reboot")):
             page.write(label, text)
         page.press("Autonomous: the host runs it, also without the cluster")
         page.press("Save")
@@ -319,13 +323,13 @@ class Hosts(PageCase):
         page.press("Each host that matches")
         self.inspect("editor-autonomous")
         page.press("Save")
-        page.sees(r"(?s)Copies on 3 hosts\n.*app-3\s+(Stage: )?active")
+        page.sees(r"(?s)Copies on 3 hosts\n.*app-3\s+(Stage: )?active.*At each boot")
         node.patch("/api/v1/jobs/alone", {"schedule": "@every 2s"})
         wait_for(lambda: node.get("/api/v1/jobs/alone").json["copies"]["lagging"] == 0, "the hosts to get the change")
         self.apps[2].stop()
         seen = {run["id"] for run in node.get("/api/v1/jobs/alone/executions").json["executions"]}
         run = wait_for(lambda: [run for run in node.get("/api/v1/jobs/alone/executions").json["executions"] if run["id"] not in seen and run["hosts"]["success"] == 2], "a run")[0]
-        self.go(f"runs/{run['id']}?host=app-3", "(?s)1 (skipped or )?not reported.*app-3 not reported")
+        self.go(f"runs/{run['id']}?host=app-3", "(?s)1 (skipped or )?not reported.*app-3 not reported.*may have run")
         self.inspect("run-unreported")
         node.patch("/api/v1/jobs/alone", {"autonomous": None, "placement": None, "schedule": "@yearly"})
         self.go("", "1 job waits for a handover")
@@ -344,10 +348,11 @@ class Hosts(PageCase):
         wait_for(lambda: len(node.get("/api/v1/host-jobs?stage=active").json["copies"]) == 2, "the copies")
         node.stop()
         node.arguments = ["--restore-snapshot", str(backup)]
-        self.show(node.start())
+        node.start()
+        wait_for(lambda: len(node.get("/api/v1/host-jobs?stage=unknown").json["copies"]) == 2, "the hosts to list their copies")
+        self.show(node)
         page.write("Token", node.token)
         page.press("Sign in")
-        wait_for(lambda: len(node.get("/api/v1/host-jobs?stage=unknown").json["copies"]) == 2, "the hosts to list their copies")
         page.sees(r"2 copies of autonomous jobs\s+unknown to the cluster")
         self.inspect("overview-copies")
         page.press("See the copies")

@@ -77,7 +77,9 @@ function OneHost({run, host, visit, now}) {
       h("h2", null, h(Mark, {of: kind(one)}), h("a", {href: `#/hosts/${encodeURIComponent(host)}`}, host), ` ${hostResult(one, now)}`),
       ((one.status === "unknown" && one.reason !== "restored") || (one.status === "pending" && one.reason?.startsWith("host_"))) && h(GiveUp, {id: run.id, host}),
     ),
-    h(Output, {run: {id: run.id, job_name: `${run.job_name}-${host}`, status: one.status, attempts}, host}),
+    one.reason === "not_reported"
+      ? h("p", {className: "quiet"}, "The host decides by itself, so it may have run the job. It reports the result when it is connected.")
+      : h(Output, {run: {id: run.id, job_name: `${run.job_name}-${host}`, status: one.status, attempts}, host}),
   );
 }
 

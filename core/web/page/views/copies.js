@@ -98,14 +98,14 @@ export function JobCopies({job, now}) {
 }
 
 export const HostCopies = ({name, now}) =>
-  h("section", null, h("div", {className: "title"}, h("h2", null, "Autonomous jobs")), h(CopyList, {filter: {host: name, limit: String(ROWS)}, first: ["Job"], now}));
+  h("section", null, h("div", {className: "title"}, h("h2", null, "Autonomous jobs"), h("a", {href: "#/host-jobs"}, "On all hosts")), h(CopyList, {filter: {host: name, limit: String(ROWS)}, first: ["Job"], now}));
 
 export function Copies({query, now}) {
   const [filter, setFilter] = useFilter(NONE, query, "host-jobs");
   return h(Fragment, null,
     h(BackToHosts),
     h(Title, {lead: "Each host runs its copy of an autonomous job, also without the cluster. After a restore, a copy that the cluster does not know keeps running until you import or drop it."}, "Copies of autonomous jobs"),
-    h(Filters, {filter, setFilter, fields: [["host", "Host", "its whole name"], STAGES, LAGGING], now}),
+    h(Filters, {filter, setFilter, fields: [["host", "Host", "exact name"], STAGES, LAGGING], now}),
     h(CopyList, {filter, first: ["Job", "Host"], now}),
   );
 }

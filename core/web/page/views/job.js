@@ -192,7 +192,7 @@ function settings(job) {
     executor && !main && ["What runs", executor],
     job.ping && ["Runs elsewhere and reports to", h(PingUrl, {job})],
     job.ping && ["A ping may be late by", job.ping.grace],
-    ...options.map(([name, one]) => [name, code(value(one))]),
+    ...options.map(([name, one]) => [name, name === "env" ? Object.entries(one).map(([key, text]) => h("div", {key}, code(`${key}=${value(text)}`))) : code(value(one))]),
     job.placement && ["Runs on", job.cron_entry ? "each host that has adopted its line" : placement(job.placement)],
     job.autonomous && ["Autonomous", "The host runs it, also without the cluster"],
     rollout(job.rollout) && ["Rollout", rollout(job.rollout)],
@@ -318,7 +318,7 @@ function Handover({job: {name, handover}}) {
   return h("div", {className: "notice"},
     h("strong", null, `The handover waits for ${count(handover.count, "host")}: `),
     joined(handover.hosts.map((host) => h("a", {href: `#/hosts/${host}`}, host))),
-    `${handover.count > handover.hosts.length ? " and others" : ""}. Until then, the old copies can still run, and nothing else does. `,
+    `${handover.count > handover.hosts.length ? " and others" : ""}. Until then, only the old copies run on schedule. `,
     h(Action, {needs: "editor", onClick: () => setAsking(true)}, "Force"),
     isAsking &&
       h(Confirm, {title: "Stop waiting?", action: "Force the handover", otherwise: "Keep waiting", onConfirm: force, onClose: () => setAsking(false)},
