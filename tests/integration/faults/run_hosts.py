@@ -134,7 +134,7 @@ class Test:
         leader = self.cluster.await_leader()
         with self.recorded("kill_leader", None, [DELAYS]):
             host = wait_for(lambda: next((h for h in hosts if h.status()["state"] == "connected"), None), "a host to return", PATIENCE_S)
-            run_for(self.autonomous.rng.uniform(0, 2 * SLOW_SYNC_S))
+            run_for(self.autonomous.rng.uniform(0, SLOW_SYNC_S / 2))
             say(f"kill_leader: {leader.name}; {host.name} has a backlog of {backlog(host)}")
             leader.kill9()
             for node in self.cluster.nodes:
