@@ -131,6 +131,7 @@ class Copies(TestCase):
         with self.swarm("own") as swarm:
             swarm.order("invent 2")
             first, second = wait_for(lambda: len(unknown()) == 2 and unknown(), "the unknown copies")
+            self.node.post("/api/v1/host-jobs/import?dry_run=true", {"job": first["job_id"], "host": "own-1"})
             answer = self.node.post("/api/v1/host-jobs/import", {"job": first["job_id"], "host": "own-1"})
             self.assertEqual((answer.status, answer.json.get("id")), (200, first["job_id"]), answer)
             self.settled(first["job_name"])

@@ -81,5 +81,6 @@ class AutonomousJobs(HostJobs):
         copy = wait_for(unknown, "four unknown copies", PATIENCE_S)[0]
         listed_at = time.time()
         wait_for(lambda: any(t["job"] == "forgotten" and t["begin"] > listed_at + 3 for t in self.traces()), "further runs", PATIENCE_S)
-        answer = certain(lambda: self.node.request("POST", "/api/v1/host-jobs/import", {"job": copy["job_id"], "host": copy["host"]}))
-        assert answer.status == 200, answer
+        for path in ("/api/v1/host-jobs/import?dry_run=true", "/api/v1/host-jobs/import"):
+            answer = certain(lambda p=path: self.node.request("POST", p, {"job": copy["job_id"], "host": copy["host"]}))
+            assert answer.status == 200, answer
