@@ -165,11 +165,21 @@ static bool supply(struct hub *hub, struct held *held, const struct host_run *ru
     return true;
 }
 
+static bool is_run_open(const struct held *held)
+{
+    return held->stage == HELD_OPEN || (held->is_decided && held->due.retry_at_ms != 0);
+}
+
 static void cancel(struct hub *hub, struct held *held, enum reason reason)
 {
-    if (held->is_known && !held->is_cancelled && held->stage == HELD_OPEN)
+    if (held->is_known && !held->is_cancelled && is_run_open(held))
         agent_send(hub, held->agent, LINK_CANCEL, &(struct link_cancel){held->id, reason});
     held->is_cancelled = true;
+}
+
+static bool is_cancelled_on_agent(const struct host_run *run)
+{
+    return run->is_autonomous && run->phase == HOST_RUNNING && run->cancel != REASON_NONE;
 }
 
 /* False: the state does not want the attempt from this host. */
@@ -180,6 +190,8 @@ static bool compare(struct hub *hub, struct held *held)
     enum status status = state_get_host_run(&hub->view, &held->id.run, held->agent->serial, &run, &ignored);
     if (status != STATUS_OK)
         return status != STATUS_NOT_FOUND;
+    if (is_cancelled_on_agent(&run)) /* no attempt of it is open here: it waits for a retry */
+        agent_send(hub, held->agent, LINK_CANCEL, &(struct link_cancel){held->id, run.cancel});
     bool is_sent = host_run_is_sent(&run);
     if (run.is_autonomous || run.attempt != held->id.number || !(is_sent || (run.is_unanswered && held->is_known)))
         return false;
@@ -199,7 +211,7 @@ static void compare_decided(struct hub *hub, struct held *held)
 {
     struct host_run run;
     struct error ignored; /* it stays stale */
-    enum status status = held->stage == HELD_OPEN
+    enum status status = is_run_open(held)
                              ? state_get_host_run(&hub->view, &held->id.run, held->agent->serial, &run, &ignored)
                              : STATUS_NOT_FOUND;
     held->is_stale = status != STATUS_OK && status != STATUS_NOT_FOUND;
@@ -227,7 +239,7 @@ static void walk(struct hub *hub, struct agent *agent)
     enum status status = STATUS_OK;
     for (int i = 0; i < WALKED_MAX && status == STATUS_OK; i++) {
         status = state_next_open_host_run(&hub->view, agent->serial, &cursor, &run, &ignored);
-        if (status == STATUS_OK && host_run_is_sent(&run) && !run.is_autonomous &&
+        if (status == STATUS_OK && (host_run_is_sent(&run) || is_cancelled_on_agent(&run)) &&
             held_add(agent, &(struct link_attempt){run.execution, run.attempt}) == NULL)
             return;
     }

@@ -121,7 +121,7 @@ void copies_forget(struct hub *hub, struct agent *agent)
     for (uint32_t cursor = 0; (copy = map_next(&agent->copies.by_job, &cursor)) != NULL;)
         copy_free(hub, copy);
     map_deinit(&agent->copies.by_job);
-    agent->copies.is_listed = false;
+    agent->copies.is_listed = agent->copies.is_compared = false;
 }
 
 /* --- changes of the state --- */
@@ -435,6 +435,21 @@ static bool walk(struct hub *hub, struct agent *agent)
     return true;
 }
 
+/* An agent that has just started waits for this before it runs its copies. */
+static void tell_compared(struct hub *hub, struct agent *agent)
+{
+    struct agent_copies *copies = &agent->copies;
+    const struct known_copy *copy;
+    if (copies->is_compared || copies->needs_walk)
+        return;
+    for (uint32_t cursor = 0; (copy = map_next(&copies->by_job, &cursor)) != NULL;)
+        if (copy->place.queue != NULL)
+            return;
+    copies->is_compared = true;
+    if (copies->by_job.count > 0)
+        agent_send(hub, agent, LINK_COMPARED, NULL);
+}
+
 void copies_work(struct hub *hub, struct agent *agent)
 {
     struct agent_copies *copies = &agent->copies;
@@ -454,4 +469,6 @@ void copies_work(struct hub *hub, struct agent *agent)
     }
     if (copies->stale.first != NULL)
         agent_wake(hub, agent);
+    else
+        tell_compared(hub, agent);
 }

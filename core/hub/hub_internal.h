@@ -36,7 +36,7 @@ struct agent_copies {
     uint32_t listed;        /* of which the agent has a record */
     struct id walked;       /* the last row that the walk has read */
     int64_t recheck_ms;     /* then all are compared again; 0: no */
-    bool is_listed, needs_walk, is_drained;
+    bool is_listed, is_compared, needs_walk, is_drained;
 };
 
 struct agent_transfers {

@@ -196,6 +196,7 @@ static struct form form_of(unsigned type)
     case LINK_COPY:
         return FORM(copy);
     case LINK_LISTED:
+    case LINK_COMPARED:
         return (struct form){no_fields, 0};
     case LINK_RANGE:
         return FORM(range);

@@ -55,21 +55,22 @@ enum link_type {
     LINK_INVENTORY = 10, /* piece, with only `digest` and `size` */
     LINK_PIECE = 11,     /* piece */
     /* from the node: */
-    LINK_JOINED = 64,  /* welcome */
-    LINK_WELCOME = 65, /* welcome */
-    LINK_UPDATE = 66,  /* welcome */
-    LINK_REFUSAL = 67, /* refusal */
-    LINK_LEASE = 68,   /* lease */
-    LINK_ASSIGN = 69,  /* assign */
-    LINK_CANCEL = 70,  /* cancel */
-    LINK_RESEND = 71,  /* output, without data */
-    LINK_ACK = 72,     /* ack */
-    LINK_PROBE = 73,   /* probe */
-    LINK_JOB = 74,     /* order */
-    LINK_DROP = 75,    /* order */
-    LINK_FORGET = 76,  /* order, with only `job` */
-    LINK_ASK = 77,     /* piece, with only `job` and `offset` */
-    LINK_KEEP = 78,    /* order, with only `job` */
+    LINK_JOINED = 64,   /* welcome */
+    LINK_WELCOME = 65,  /* welcome */
+    LINK_UPDATE = 66,   /* welcome */
+    LINK_REFUSAL = 67,  /* refusal */
+    LINK_LEASE = 68,    /* lease */
+    LINK_ASSIGN = 69,   /* assign */
+    LINK_CANCEL = 70,   /* cancel */
+    LINK_RESEND = 71,   /* output, without data */
+    LINK_ACK = 72,      /* ack */
+    LINK_PROBE = 73,    /* probe */
+    LINK_JOB = 74,      /* order */
+    LINK_DROP = 75,     /* order */
+    LINK_FORGET = 76,   /* order, with only `job` */
+    LINK_ASK = 77,      /* piece, with only `job` and `offset` */
+    LINK_KEEP = 78,     /* order, with only `job` */
+    LINK_COMPARED = 79, /* no body: each listed copy has had its JOB or DROP, if it needs one */
 };
 
 struct link_attempt {
