@@ -88,13 +88,20 @@ static bool must_change(const struct account *account)
     return geteuid() == 0 && account->uid != 0;
 }
 
+/* The memory has the secrets of all copies. A change of the user sets the dumpable flag to fs.suid_dumpable, so the
+ * saved user stays root, which keeps others out, until the flag is cleared again. */
+static bool change_user(uid_t uid)
+{
+    return setresuid(uid, uid, 0) == 0 && prctl(PR_SET_DUMPABLE, 0) == 0 && setresuid(uid, uid, uid) == 0;
+}
+
 enum status account_become(const struct account *account, struct error *err)
 {
     if (must_change(account) &&
         (initgroups(account->name, account->gid) != 0 || setresgid(account->gid, account->gid, account->gid) != 0 ||
-         setresuid(account->uid, account->uid, account->uid) != 0))
+         !change_user(account->uid)))
         return error_set_errno(err, STATUS_IO, errno, "cannot become the user \"%s\"", account->name);
-    (void)prctl(PR_SET_DUMPABLE, 0); /* a change of the user sets it to fs.suid_dumpable */
+    (void)prctl(PR_SET_DUMPABLE, 0); /* also if it stays root, or a PAM module has changed it */
     return STATUS_OK;
 }
 
