@@ -35,8 +35,7 @@ static void find_hold(struct scheduler *s, struct job *job, bool is_held, char w
         return;
     }
     if (job->awaits_handover && (is_held || handover_is_late(s))) {
-        (void)snprintf(why, ERROR_TEXT_SIZE,
-                       "handover: the hosts that had the job have not confirmed their last due time");
+        (void)snprintf(why, ERROR_TEXT_SIZE, "handover: the hosts that had the job still run it, or have not answered");
         return;
     }
     if (rules != NULL && rules->ping_grace_ms > 0)

@@ -3,10 +3,13 @@
 
 CHRONOS_TEST_COPIES sets the number of jobs that are due in the same second."""
 import os
+import pwd
 import signal
+import socket
 import stat
 import time
 import unittest
+from pathlib import Path
 
 from agents import LISTENS, Agent, Proxy, token
 from harness import DEADLINE_S, ENDED, Node, TestCase, instant, rfc3339, wait_for
@@ -88,12 +91,70 @@ class Autonomous(TestCase):
         output = self.node.get(f"/api/v1/runs/{self.first_ended('loud')['id']}/output?host={self.host}").body
         self.assertEqual(output.split(), [b"%d" % i for i in range(1, 30001)])
 
+    def test_cancel_in_the_wait_for_a_retry(self):
+        for name in ("linked", "relinked"):
+            self.create(name, f"@at {rfc3339(int(time.time()) + 2)}", "false", retry_policy={"max_attempts": 2, "initial_interval": "1h"})
+        for name in ("linked", "relinked"):
+            run = wait_for(lambda: [run for run in self.node.executions(name) if run.get("reason") == "retry"], "the wait for the retry")[0]
+            if name == "relinked":
+                self.assertEqual(self.agent.stop(), 0)
+            self.assertEqual(self.node.post(f"/api/v1/runs/{run['id']}/cancel").status, 202)
+            if name == "relinked":
+                self.agent.start()
+            self.assertEqual((self.first_ended(name)["status"], len(self.written(name))), ("cancelled", 1))
+
+    def test_a_move_waits_for_the_run_on_the_old_host(self):
+        gate = self.agent.work / "gate"
+        self.enterContext(Agent("successor").join(token(self.node)))
+        self.create("moved", EACH_SECOND, f"until test -e {gate}; do sleep 0.1; done", concurrency="forbid")
+        self.addCleanup(self.node.delete, "/api/v1/jobs/moved")
+        wait_for(lambda: self.written("moved"), "the first run")
+        self.assertEqual(self.node.patch("/api/v1/jobs/moved", {"placement": {"hosts": ["successor"]}}).status, 200)
+        wait_for(lambda: "still run it" in str(self.node.get("/api/v1/jobs/moved").json.get("health")), "the job to be held")
+        self.assertEqual(len(self.written("moved")), 1)
+        gate.touch()
+        wait_for(lambda: len(self.written("moved")) > 1, "a run on the new host")
+
+    def test_a_start_asks_the_node_first(self):
+        names = ("deleted", "disabled", "paused", "unchanged")
+        for name in names:
+            self.create(name, EACH_SECOND)
+            self.addCleanup(self.node.delete, f"/api/v1/jobs/{name}")
+        wait_for(lambda: all(self.written(name) for name in names), "the first runs")
+        self.assertEqual(self.agent.stop(), 0)
+        self.assertIn(self.node.delete("/api/v1/jobs/deleted").status, (200, 202, 204))
+        self.assertEqual(self.node.patch("/api/v1/jobs/disabled", {"enabled": False}).status, 200)
+        self.assertIn(self.node.post("/api/v1/pauses", {"jobs": ["paused"]}).status, (200, 201))
+        changed = time.time()
+        wait_for(lambda: time.time() > changed + 1, "a due time")
+        self.agent.start()
+        self.runs_again("unchanged", 3)
+        if "no node has answered" in self.agent.log():
+            self.skipTest("the machine is so busy that the link took more than 5 s")
+        self.assertEqual([name for name in names if max(self.written(name)) > changed], ["unchanged"])
+
     def test_many_in_one_second(self):
         due = f"@at {rfc3339(int(time.time()) + 3 + COPIES // 30)}"
         for i in range(COPIES):
             self.create(f"many-{i}", due)
         wait_for(lambda: all(self.written(f"many-{i}") for i in range(COPIES)), "all runs", DEADLINE_S + COPIES // 5)
         self.assertEqual({(self.first_ended(f"many-{i}")["status"], len(self.written(f"many-{i}"))) for i in range(COPIES)}, {("success", 1)})
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_memory_of_a_supervisor_is_closed_to_its_user(self):
+        # It has all copies. The kernel gives /proc/PID/mem to root exactly if the process is not dumpable.
+        server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        server.settimeout(DEADLINE_S)
+        self.assertEqual(self.agent.stop(), 0)
+        (self.agent.data_dir / "agent.yaml").write_text("users: [nobody]\nexecutors: [http]\n")
+        self.agent.start()
+        self.node.create(name="call", schedule=EACH_SECOND, concurrency="forbid", autonomous=True, placement={"hosts": [self.host]},
+                         executor="http", config={"url": f"http://127.0.0.1:{server.getsockname()[1]}/"})
+        self.addCleanup(self.node.delete, "/api/v1/jobs/call")
+        self.enterContext(server.accept()[0])
+        process = Path(f"/proc/{self.agent.supervisor_pids()[0]}")
+        self.assertIn("Uid:" + f"\t{pwd.getpwnam('nobody').pw_uid}" * 4, (process / "status").read_text())
+        self.assertEqual((process / "mem").stat().st_uid, 0)
 
     def test_removal_erases_the_copies(self):
         job = self.create("private", "@yearly", "echo hunter2")

@@ -88,7 +88,10 @@ enum status autonomy_open(struct keeper *keeper, struct error *err)
                                .can_send = can_send,
                                .send = send_message};
     memcpy(host.boot_id, keeper->boot_id, sizeof host.boot_id);
-    return copies_open(&host, &keeper->autonomy.copies, err);
+    if (copies_open(&host, &keeper->autonomy.copies, err) != STATUS_OK)
+        return err->code;
+    copies_await_orders(keeper->autonomy.copies);
+    return STATUS_OK;
 }
 
 void autonomy_close(struct autonomy *autonomy)

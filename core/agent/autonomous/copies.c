@@ -107,6 +107,12 @@ void copies_read_clocks(struct copies *copies)
 {
     copies->now_boot_ms = copies->host.boot_ms(copies->host.arg);
     copies->now_ms = copies->host.wall_ms(copies->host.arg);
+    if (copies->awaits_orders) {
+        copies->waited_ms = time_min(copies->now_boot_ms - copies->orders_boot_ms, ORDERS_WAIT_MS);
+        copies->awaits_orders = copies->waited_ms < ORDERS_WAIT_MS;
+        if (!copies->awaits_orders)
+            LOG_INFO("no node has answered since the start; autonomous jobs run as this host has them");
+    }
 }
 
 /* --- a job arrives --- */
@@ -150,7 +156,7 @@ void copy_begin(struct copies *copies, struct copy *copy, int64_t after_ms)
     copy->kept.is_adopted = copy->job->cron_entry.size > 0;
     copy->kept.stage = copy->kept.is_adopted ? KEPT_TO_ADOPT : KEPT_ACTIVE;
     copy->kept.text[0] = '\0';
-    copy->awaits_reboot_run = false;
+    copy->awaits_reboot_run = copy->awaits_runs = false;
     memcpy(copy->boot_id, copies->host.boot_id, sizeof copy->boot_id);
     take_facts(copy);
     move_mark_up(copy, after_ms);
@@ -289,6 +295,9 @@ void copy_drop(struct copies *copies, struct kept_copy *kept)
     for (uint32_t i = copy->run_count; i-- > 0;)
         if (copy->runs[i].phase != DUE_RUNNING)
             runs_cancel(copies, copy, i, REASON_JOB_DELETED);
+    const bool may_overlap =
+        kept->is_adopted || (copy->job != NULL && copy->job->spec.concurrency == CONCURRENCY_ALLOW);
+    copy->awaits_runs = !may_overlap && runs_are_open(copies, copy);
     erase_job(copy);
     copy->refused_stamp = 0;
     copy_set_stage(copies, kept, KEPT_DROPPED, "");
@@ -354,6 +363,13 @@ enum status copies_open(const struct copies_host *host, struct copies **ret, str
     return STATUS_OK;
 }
 
+void copies_await_orders(struct copies *copies)
+{
+    copies_read_clocks(copies);
+    copies->awaits_orders = copies->count > 0;
+    copies->orders_boot_ms = copies->now_boot_ms;
+}
+
 void copies_flush(struct copies *copies)
 {
     if (copies->needs_sync || copies->flush_boot_ms != 0)
@@ -398,9 +414,9 @@ static int64_t decide_all(struct copies *copies)
 int64_t copies_work(struct copies *copies)
 {
     copies_read_clocks(copies);
-    const bool has_clock = decide_follow_clock(copies);
-    const int64_t next_ms = has_clock ? decide_all(copies) : INT64_MAX;
-    const uint32_t chosen = has_clock ? runs_choose(copies) : 0;
+    const bool decides = decide_follow_clock(copies) && !copies->awaits_orders;
+    const int64_t next_ms = decides ? decide_all(copies) : INT64_MAX;
+    const uint32_t chosen = decides ? runs_choose(copies) : 0;
     const bool is_flush_due = copies->flush_boot_ms != 0 && copies->now_boot_ms >= copies->flush_boot_ms;
     if (copies->needs_sync || is_flush_due)
         copies->needs_sync = !store_sync(copies);
@@ -410,12 +426,16 @@ int64_t copies_work(struct copies *copies)
     copies->is_settled = !is_synced || (chosen == 0 && next_ms > copies->now_ms);
     if (!copies->is_settled)
         return copies->needs_sync ? 0 : time_min(reports_work(copies), 0);
-    const int64_t wait_ms = is_synced ? time_min(next_ms - copies->now_ms, CLOCK_LOOK_MS) : CLOCK_LOOK_MS;
+    int64_t wait_ms = is_synced ? time_min(next_ms - copies->now_ms, CLOCK_LOOK_MS) : CLOCK_LOOK_MS;
+    if (copies->awaits_orders)
+        wait_ms = time_min(wait_ms, ORDERS_WAIT_MS - copies->waited_ms);
+    else
+        copies->waited_ms = 0;
     const int64_t wake_boot_ms = copies->count > 0 ? copies->now_boot_ms + wait_ms : INT64_MAX;
     return is_synced ? time_min(reports_work(copies), wake_boot_ms) : wake_boot_ms;
 }
 
 bool copies_are_settled(const struct copies *copies)
 {
-    return copies->is_settled;
+    return copies->is_settled && !copies->awaits_orders;
 }

@@ -27,6 +27,7 @@ enum {
     BACKLOG_FAILURES_WHOLE = 32, /* nor are the newest failures */
     BACKLOG_OUTPUT_MAX = 64 << 20,
     CLOCK_WAIT_MS = 10 * 60 * 1000, /* after a boot, for a clock that is behind */
+    ORDERS_WAIT_MS = 5000,          /* after a start, for what the cluster has changed meanwhile */
 };
 
 /* What the copies need of the machine. */
@@ -85,6 +86,9 @@ void copies_handle(struct copies *copies, const struct pollfd *fds, uint32_t cou
 uint32_t copies_running(const struct copies *copies);
 
 /* The link. */
+/* Starts nothing until COMPARED, for at most ORDERS_WAIT_MS. The wait makes no due time late. Call it after the open.
+ */
+void copies_await_orders(struct copies *copies);
 void copies_relink(struct copies *copies); /* a new one: tell everything again */
 void copies_unlink(struct copies *copies); /* it has ended */
 /* Ignores a message that is not about a copy. JOB: returns the copy if it has changed; otherwise NULL. */
@@ -100,7 +104,8 @@ uint64_t copies_generation(const struct copies *copies); /* grows when a copy ar
 void copy_start_after(struct copies *copies, struct kept_copy *kept, int64_t after_ms);
 void copy_set_stage(struct copies *copies, struct kept_copy *kept, enum kept_stage stage, const char *text);
 void copy_order(struct copies *copies, struct kept_copy *kept, enum kept_order order); /* as DROP does */
-/* Running commands continue. The newest due times that have not started are left to the next decider. */
+/* Running commands continue; unless the job allows overlaps, a node hears of the drop when they have ended. The newest
+ * due times that have not started are left to the next decider. */
 void copy_drop(struct copies *copies, struct kept_copy *kept);
 /* Erases a DROPPED copy with its results. False: it has another stage, runs, or is not on disk yet. */
 bool copy_forget(struct copies *copies, struct kept_copy *kept);

@@ -82,6 +82,7 @@ struct copy {
     int64_t seen_ms;     /* the clock when the record was written */
     uint8_t boot_id[BOOT_ID_SIZE];
     bool awaits_reboot_run; /* @reboot has not been decided in this boot */
+    bool awaits_runs;       /* DROPPED: the next decider must not start while a run of the job is open here */
     struct due_run *runs;   /* oldest first, as are the results */
     struct due_result *results;
     uint32_t run_count, result_count;
@@ -114,7 +115,9 @@ struct copies {
      */
     int64_t now_ms, now_boot_ms, seen_ms, seen_boot_ms;
     int64_t wait_until_boot_ms; /* 0: it does not wait for the clock */
-    bool is_settled;
+    int64_t orders_boot_ms;     /* since when it waits for the orders of a node */
+    int64_t waited_ms; /* for them; until all that was due meanwhile has started, this time does not count as late */
+    bool awaits_orders, is_settled;
     /* store.c */
     char folder[AGENT_PATH_SIZE + 16];
     int records, details, slots; /* descriptors; -1: none */
@@ -176,6 +179,7 @@ int64_t runs_advance(struct copies *copies, struct copy *copy);                 
 uint32_t runs_choose(struct copies *copies); /* makes some STARTING; returns how many */
 void runs_launch(struct copies *copies, bool is_synced);
 void runs_cancel(struct copies *copies, struct copy *copy, uint32_t index, enum reason reason);
+bool runs_are_open(const struct copies *copies, const struct copy *copy); /* also assigned ones */
 void runs_remove(struct copy *copy, uint32_t index);
 void runs_prepare_slots(struct copies *copies);
 

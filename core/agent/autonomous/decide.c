@@ -166,13 +166,14 @@ static void walk(struct deciding *deciding)
 {
     struct copy *copy = deciding->copy;
     const struct job_spec *spec = &copy->job->spec;
+    const int64_t waited_ms = deciding->copies->waited_ms;
     const struct slot_rules rules = {
         .next = next_slot,
         .refuse = refuse_slot,
         .arg = deciding,
         .keep = missed_policy_keeps(spec->missed_policy, spec->catchup_limit),
-        .misfire_threshold_ms = copy->job->misfire_threshold_ms,
-        .window_ms = spec->catchup_window_ms,
+        .misfire_threshold_ms = copy->job->misfire_threshold_ms + waited_ms,
+        .window_ms = spec->catchup_window_ms > 0 ? spec->catchup_window_ms + waited_ms : 0,
         .dropped_reason = (uint8_t)missed_policy_reason(spec->missed_policy),
         .expired_reason = REASON_CATCHUP_WINDOW,
     };

@@ -57,6 +57,7 @@ void record_encode(const struct copy *copy, uint64_t sequence, struct buffer *ou
     put_u8(out, (uint8_t)copy->kept.order);
     put_u8(out, copy->kept.is_adopted);
     put_u8(out, copy->awaits_reboot_run);
+    put_u8(out, copy->awaits_runs);
     put_u32(out, copy->version);
     put_i64(out, copy->updated_ms);
     put_i64(out, copy->start_after_ms);
@@ -186,6 +187,7 @@ enum status record_decode(struct bytes half, struct copy *copy, struct error *er
     copy->kept.order = (enum kept_order)take_below(&r, KEPT_DROP_KEEP_COMMENT + 1);
     copy->kept.is_adopted = take_u8(&r) != 0;
     copy->awaits_reboot_run = take_u8(&r) != 0;
+    copy->awaits_runs = take_u8(&r) != 0;
     copy->version = take_u32(&r);
     copy->updated_ms = take_time(&r);
     copy->start_after_ms = take_time(&r);

@@ -85,7 +85,7 @@ enum link_copy_stage reports_stage(const struct copy *copy, const char **ret_tex
                                                   [KEPT_DROPPED] = LINK_COPY_DROPPED};
     const bool is_dropped = copy->kept.stage == KEPT_DROPPED;
     *ret_text = copy->kept.text;
-    if (copy->kept.order != KEPT_STAY && !is_dropped)
+    if (is_dropped ? copy->awaits_runs : copy->kept.order != KEPT_STAY)
         return LINK_COPY_DROPPING;
     if (copy->refused_stamp == 0 && (is_dropped || copy->timetable.schedule != NULL))
         return stages[copy->kept.stage];
@@ -466,6 +466,8 @@ struct kept_copy *copies_take(struct copies *copies, const struct link_message *
         take_keep(copies, &message->order.job);
     else if (message->type == LINK_FORGET)
         take_forget(copies, &message->order.job);
+    else if (message->type == LINK_COMPARED)
+        copies->awaits_orders = false;
     else if (message->type == LINK_ACK)
         take_ack(copies, &message->ack);
     else if (message->type == LINK_RESEND)

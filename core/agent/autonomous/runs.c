@@ -27,6 +27,11 @@ void runs_remove(struct copy *copy, uint32_t index)
     memmove(copy->runs + index, copy->runs + index + 1, (--copy->run_count - index) * sizeof *copy->runs);
 }
 
+bool runs_are_open(const struct copies *copies, const struct copy *copy)
+{
+    return copy->run_count > 0 || copies->host.assigned(copies->host.arg, copy->name) > 0;
+}
+
 static struct due_result result_of(const struct due_run *run, enum run_status outcome, enum reason reason)
 {
     return (struct due_result){.first_ms = run->due_ms,
@@ -280,6 +285,22 @@ static void give_turn(struct copies *copies, struct copy *copy)
         make_ready(copies, &copy->runs[i]);
 }
 
+static bool is_paused_at(const struct copy *copy, int64_t at_ms)
+{
+    int64_t ignored;
+    return job_copy_is_paused(copy->job->pauses, at_ms, &ignored);
+}
+
+/* Runs from before a pause wait for its end, and that time does not count for `catchup_window`. */
+static void wait_in_pause(const struct copies *copies, struct copy *copy)
+{
+    if (copy->run_count == 0 || !is_paused_at(copy, copies->now_ms))
+        return;
+    for (uint32_t i = 0; i < copy->run_count; i++)
+        if (copy->runs[i].phase == DUE_READY)
+            copy->runs[i].at_ms = copies->now_ms;
+}
+
 /* Why a run that has not started never will. */
 static enum reason lapse_of(const struct copies *copies, const struct copy *copy, const struct due_run *run)
 {
@@ -289,8 +310,12 @@ static enum reason lapse_of(const struct copies *copies, const struct copy *copy
         return REASON_NONE;
     if (!spec->enabled && spec->version != run->version)
         return REASON_DISABLED;
-    if (spec->catchup_window_ms > 0 &&
-        copies->now_ms - run->at_ms > time_max(spec->catchup_window_ms, copy->job->misfire_threshold_ms))
+    if (is_paused_at(copy, run->due_ms))
+        return REASON_PAUSED; /* the pause has arrived after the decision */
+    if (is_paused_at(copy, copies->now_ms))
+        return REASON_NONE;
+    if (spec->catchup_window_ms > 0 && copies->now_ms - copies->waited_ms - run->at_ms >
+                                           time_max(spec->catchup_window_ms, copy->job->misfire_threshold_ms))
         return REASON_CATCHUP_WINDOW;
     return timetable_holds(copies, copy, copies->now_ms, &ignored);
 }
@@ -301,6 +326,10 @@ int64_t runs_advance(struct copies *copies, struct copy *copy)
     for (uint32_t i = copy->run_count; i-- > 0;)
         if (copy->runs[i].phase == DUE_RUNNING && copy->runs[i].watch < 0)
             take_end(copies, copy, i, false); /* no descriptor was left for its watch */
+    if (copy->awaits_runs && !runs_are_open(copies, copy)) {
+        copy->awaits_runs = copy->is_told = false;
+        copy_changed(copies, copy);
+    }
     if (copy->job == NULL)
         return next_ms;
     give_turn(copies, copy);
@@ -318,6 +347,7 @@ int64_t runs_advance(struct copies *copies, struct copy *copy)
         }
     }
     give_turn(copies, copy);
+    wait_in_pause(copies, copy);
     return next_ms;
 }
 
@@ -362,7 +392,7 @@ static struct due_run *next_to_start(const struct copies *copies, struct copy **
             struct due_run *run = &copy->runs[k];
             const bool is_ready =
                 run->phase == DUE_READY || (run->phase == DUE_BACKOFF && run->at_ms <= copies->now_ms);
-            if (is_ready && (best == NULL || run->at_ms < best->at_ms)) {
+            if (is_ready && (best == NULL || run->at_ms < best->at_ms) && !is_paused_at(copy, copies->now_ms)) {
                 best = run;
                 *ret_copy = copy;
             }

@@ -267,6 +267,101 @@ static void test_retries_survive_a_reboot_and_a_cut_attempt_is_lost(void **state
     assert_ended(1, AT(120), RUN_LOST, REASON_HOST_RESTART);
 }
 
+/* `pauses` gets one without an end. */
+static void pause_from(struct job_copy *copy, struct buffer *pauses, int64_t from_ms)
+{
+    buffer_init(pauses, 100);
+    job_copy_add_pause(pauses, from_ms, AT(100000));
+    copy->pauses = buffer_bytes(pauses);
+}
+
+static void test_retries_and_waiting_runs_wait_in_a_pause(void **state)
+{
+    struct job_copy copies[] = {job_of(0, "1 0 * * *"), job_of(1, "1 0 * * *")};
+    struct buffer pauses;
+    (void)state;
+    machine.outcome_of = always_fails;
+    copies[0].spec.retry.max_attempts = 2;
+    copies[1].spread_offset_ms = 5 * MINUTE;
+    copies[1].spec.catchup_window_ms = 2 * MINUTE;
+    for (size_t i = 0; i < 2; i++)
+        put(copies[i]);
+    pass(MINUTE + SECOND);
+    for (size_t i = 0; i < 2; i++) {
+        struct job_copy paused = copies[i];
+        pause_from(&paused, &pauses, machine.wall_ms);
+        put(paused);
+        buffer_deinit(&pauses);
+    }
+    pass(HOUR);
+    assert_int_equal(machine.started_count, 1);
+    for (size_t i = 0; i < 2; i++)
+        put(copies[i]);
+    assert_true(starts_of(0, AT(1)) == 2 && starts_of(1, AT(1)) == 1);
+}
+
+static void test_late_times_run_one_after_the_other_as_on_a_node(void **state)
+{
+    struct job_copy copy = job_of(1, "*/3 * * * * *");
+    (void)state;
+    copy.spec.concurrency = CONCURRENCY_FORBID;
+    machine.duration_ms = 2 * SECOND;
+    put(copy);
+    restart(20 * SECOND);
+    pass(8 * SECOND);
+    assert_ended(1, START + 6 * SECOND, RUN_SKIPPED, REASON_MISSED);
+    for (int i = 0; i < 4; i++) { /* the latest missed time, then those within the threshold */
+        assert_true(machine.started[i].due_ms == START + (9 + 3 * i) * SECOND);
+        assert_true(machine.started[i].at_ms == START + (20 + 2 * i) * SECOND);
+        assert_int_equal(machine.started[i].trigger, i == 0 ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE);
+    }
+    assert_ended(1, START + 21 * SECOND, RUN_SKIPPED, REASON_OVERLAP);
+}
+
+static void test_a_start_takes_the_orders_before_it_catches_up(void **state)
+{
+    enum { DELETED, DISABLED, PAUSED, UNCHANGED };
+    struct job_copy disabled = job_of(DISABLED, EACH_MINUTE), paused = job_of(PAUSED, EACH_MINUTE);
+    struct buffer pauses;
+    (void)state;
+    for (uint32_t job = DELETED; job <= UNCHANGED; job++)
+        put(job_of(job, EACH_MINUTE));
+    restart(MINUTE + 30 * SECOND);
+    copies_await_orders(machine.copies);
+    pass(SECOND);
+    assert_false(copies_are_settled(machine.copies)); /* no line goes back to cron */
+    send_order(LINK_DROP, DELETED);
+    disabled.spec.enabled = false;
+    disabled.spec.version = 2;
+    put(disabled);
+    pause_from(&paused, &pauses, START + SECOND);
+    put(paused);
+    buffer_deinit(&pauses);
+    send_order(LINK_COMPARED, 0);
+    assert_true(machine.started_count == 1 && starts_of(UNCHANGED, AT(1)) == 1);
+    assert_ended(DISABLED, AT(1), RUN_SKIPPED, REASON_DISABLED);
+    assert_ended(PAUSED, AT(1), RUN_SKIPPED, REASON_PAUSED);
+}
+
+static void test_the_wait_for_orders_ends_and_makes_no_time_missed(void **state)
+{
+    struct job_copy copy = job_of(1, EACH_MINUTE);
+    (void)state;
+    copy.spec.missed_policy = MISSED_POLICY_IGNORE;
+    copy.spec.catchup_window_ms = SECOND;
+    put(copy);
+    set_link(false);
+    restart(MINUTE + 9 * SECOND);
+    copies_await_orders(machine.copies);
+    pass(ORDERS_WAIT_MS - 1);
+    assert_int_equal(machine.started_count, 0);
+    pass(1);
+    assert_int_equal(starts_of(1, AT(1)), 1);
+    sleep_for(AT(2) + 11 * SECOND - machine.wall_ms);
+    turn();
+    assert_int_equal(starts_of(1, AT(2)), 0);
+}
+
 static void test_nothing_starts_without_the_sync(void **state)
 {
     (void)state;
@@ -412,6 +507,28 @@ static void test_a_drop_tells_the_last_due_time_and_erases_the_job(void **state)
     assert_int_equal(copies_count(machine.copies), 0);
 }
 
+static void test_a_drop_is_confirmed_when_no_run_could_overlap(void **state)
+{
+    struct job_copy copy = job_of(1, EACH_MINUTE);
+    (void)state;
+    copy.spec.concurrency = CONCURRENCY_FORBID;
+    machine.duration_ms = 5 * MINUTE;
+    put(copy);
+    pass(MINUTE + SECOND);
+    send_order(LINK_DROP, 1);
+    assert_int_equal(machine.told.stage, LINK_COPY_DROPPING);
+    restart(0);
+    pass(4 * MINUTE);
+    assert_int_equal(machine.told.stage, LINK_COPY_DROPPING);
+    machine.assigned = 1; /* a triggered run */
+    pass(MINUTE);
+    assert_int_equal(machine.told.stage, LINK_COPY_DROPPING);
+    machine.assigned = 0;
+    turn();
+    assert_true(machine.told.stage == LINK_COPY_DROPPED && machine.told.last_due_ms < AT(2));
+    assert_int_equal(machine.started_count, 1);
+}
+
 static void test_damaged_files(void **state)
 {
     (void)state;
@@ -545,6 +662,10 @@ int main(void)
         TEST(test_concurrency),
         TEST(test_a_queue_has_a_limit),
         TEST(test_retries_survive_a_reboot_and_a_cut_attempt_is_lost),
+        TEST(test_retries_and_waiting_runs_wait_in_a_pause),
+        TEST(test_late_times_run_one_after_the_other_as_on_a_node),
+        TEST(test_a_start_takes_the_orders_before_it_catches_up),
+        TEST(test_the_wait_for_orders_ends_and_makes_no_time_missed),
         TEST(test_nothing_starts_without_the_sync),
         TEST(test_a_keeper_that_is_killed_after_the_sync_loses_no_run),
         TEST(test_a_thousand_copies_in_one_second),
@@ -553,6 +674,7 @@ int main(void)
         TEST(test_output_goes_first),
         TEST(test_results_of_an_unknown_job_wait_for_its_import),
         TEST(test_a_drop_tells_the_last_due_time_and_erases_the_job),
+        TEST(test_a_drop_is_confirmed_when_no_run_could_overlap),
         TEST(test_damaged_files),
         TEST(test_each_due_time_starts_once_or_has_a_reason),
     };

@@ -40,7 +40,8 @@ void copies_append_handover(const cJSON *handover, struct buffer *out)
     name_ranges_fold(names, out);
     if (more > 0)
         buffer_appendf(out, " and %" PRId64 " more", more);
-    buffer_append_string(out, "; job update --force ends the wait, and a due time may then run twice");
+    buffer_append_string(
+        out, " to answer or to end a run; job update --force ends the wait, and a due time may then run twice");
 }
 
 bool copies_need_attention(const cJSON *counts)

@@ -339,7 +339,9 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
     if (code == EXIT_CODE_OK)
         code = show_job_done(invocation, answer, dry_run ? "is valid and would be updated" : "updated");
     if (cJSON_HasObjectItem(answer, "handover"))
-        complain(NULL, "the job starts again when its old hosts have given it up; job update --force does not wait");
+        complain(
+            NULL,
+            "the job starts again when its old hosts have given it up and, unless it allows overlaps, their runs have ended; job update --force does not wait");
     if (!dry_run)
         rollout_warn_of_open(invocation, answer);
     cJSON_Delete(answer);
