@@ -1,6 +1,7 @@
 """The autonomous jobs that run during the faults of hosts, and their handovers. Their command is trace.c."""
 import time
 
+from check_hosts import REPORT_S
 from harness import instant, wait_for
 from host_jobs import HostJobs, everywhere
 from nodes import JOBS, PATIENCE_S, certain
@@ -48,12 +49,16 @@ class AutonomousJobs(HostJobs):
             return all(copy["stage"] == "active" and not copy["lags"] for copy in self.copies(name))
         wait_for(are_current, f"the copies of {name} to be current", PATIENCE_S)
 
+    def await_run(self, name, after):
+        """A host with a wrong clock has run later due times already."""
+        wait_for(lambda: any(t["job"] == name and min(instant(t["slot"]), t["begin"]) > after for t in self.traces()),
+                 f"a further run of {name}", PATIENCE_S)
+
     def finish(self):
         """The agents must have caught up first: an edit of the schedule ends the due times before it."""
         for name in self.jobs:
             self.await_copies(name)
-        begin = time.time()
-        wait_for(lambda: any(t["job"] == "moving" and instant(t["slot"]) > begin for t in self.traces()), "the last handover", PATIENCE_S)
+        self.await_run("moving", time.time())
         super().finish()
         for name in self.jobs:
             self.await_copies(name)
@@ -79,8 +84,8 @@ class AutonomousJobs(HostJobs):
             copies = [copy for copy in self.node.read_list("/api/v1/host-jobs", "copies") if copy["job_name"] == "forgotten"]
             return len(copies) == 4 and all(copy["stage"] == "unknown" for copy in copies) and copies
         copy = wait_for(unknown, "four unknown copies", PATIENCE_S)[0]
-        listed_at = time.time()
-        wait_for(lambda: any(t["job"] == "forgotten" and t["begin"] > listed_at + 3 for t in self.traces()), "further runs", PATIENCE_S)
+        self.await_run("forgotten", time.time() + 3)
         for path in ("/api/v1/host-jobs/import?dry_run=true", "/api/v1/host-jobs/import"):
             answer = certain(lambda p=path: self.node.request("POST", p, {"job": copy["job_id"], "host": copy["host"]}))
             assert answer.status == 200, answer
+        self.await_run("forgotten", time.time() + REPORT_S)  # the check leaves out the last seconds
