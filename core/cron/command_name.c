@@ -136,11 +136,12 @@ static void append_name(const char *command, bool all, struct buffer *out)
                                            "sh",   "zsh",  "dash",   "python", "python2", "python3", "perl",
                                            "php",  "ruby", "node",   "exec",   "nohup",   "time",    "chronic",
                                            "then", "eval", "setsid", "manage", "java",    "root",    NULL};
+    static const char *const printers[] = {"echo", "printf", NULL}; /* their arguments may be a password */
     struct word word;
     int taken = 0;
     bool passing = false; /* skipping the rest of a preparing command */
     bool follows_option = false;
-    while (taken < NAME_WORDS && next_word(&command, &word)) {
+    while (taken < NAME_WORDS && next_word(&command, &word) && (taken == 0 || word.at[0] != '#')) {
         struct word base = public_part(word, taken > 0, follows_option);
         follows_option = word.at[0] == '-';
         bool plain = base.size > 0 && memchr(base.at, '$', base.size) == NULL &&
@@ -152,7 +153,7 @@ static void append_name(const char *command, bool all, struct buffer *out)
                            base.at);
             taken++;
         }
-        if (word.ends_command && taken > 0)
+        if (taken > 0 && (word.ends_command || is_one_of(base.at, base.size, printers)))
             break;
         passing = passing && !word.ends_command;
     }

@@ -113,10 +113,16 @@ static bool is_scheme(struct span word)
     return equals(word, "bearer") || equals(word, "basic") || equals(word, "token");
 }
 
+/* "--passphrase-fd", "--password-stdin" */
+static bool names_input(struct span name)
+{
+    return begins_with(name, "--") && (ends_with(name, "-fd") || ends_with(name, "-stdin"));
+}
+
 /* "--key" alone often has a file, or a column of sort. */
 static bool names_secret(struct span name, const char *value)
 {
-    if (equals(name, "--key") && (*value == '/' || strspn(value, DIGITS) == 1))
+    if (names_input(name) || (equals(name, "--key") && (*value == '/' || strspn(value, DIGITS) == 1)))
         return false;
     return name.begin < name.end && !begins_with(name, "--no-") && cron_name_is_secret(name.begin, size_of(name));
 }
@@ -216,14 +222,61 @@ static void find_after(struct search *search, struct span before, struct span wo
         mark_value(search, (struct span){inner.begin + 5, inner.end});
 }
 
+static bool reads_password(struct span before, struct span word)
+{
+    const struct span name = {word.begin, find(word.begin, word.end, "=")};
+    return (names_input(name) && memmem(name.begin, size_of(name), "pass", 4) != NULL) || ends_with(word, "passwd") ||
+           ends_with(word, "kinit") || ends_with(word, "cryptsetup") ||
+           (ends_with(before, "sudo") && equals(word, "-S"));
+}
+
+/* "echo SECRET | gpg --passphrase-fd 0" */
+static void find_echoed(struct search *search, struct span text)
+{
+    struct span before = {text.begin, text.begin}, piped = before;
+    bool is_echo = false;
+    for (const char *at = text.begin; (at = skip(at, text.end, " \t\n;&|<>()")) < text.end; at = before.end) {
+        const struct span word = {at, word_end(at, text.end)};
+        const char *sign = find(before.end, at, ";&|\n");
+        if (sign < at) {
+            piped = is_echo && *sign == '|' ? before : (struct span){at, at};
+            is_echo = false;
+        }
+        if (size_of(piped) > 0 && reads_password(before, word)) {
+            mark_value(search, piped);
+            piped.end = piped.begin;
+        }
+        is_echo |= ends_with(word, "echo") || ends_with(word, "printf");
+        before = word;
+    }
+}
+
+/* "# the password is SECRET": all behind the name. */
+static void find_in_comment(struct search *search, struct span comment)
+{
+    for (const char *at = comment.begin; (at = find(at, comment.end, ALNUM)) < comment.end;) {
+        const struct span name = {at, skip(at, comment.end, ALNUM "_-")};
+        at = name.end;
+        if (is_in(*at, " \t:=") && cron_name_is_secret(name.begin, size_of(name))) {
+            mark(search, (struct span){skip(at, comment.end, " \t:="), comment.end});
+            return;
+        }
+    }
+}
+
 static void find_in_words(struct search *search, struct span text, int depth)
 {
-    struct span before = {text.begin, text.begin};
+    struct span before = {text.begin, text.begin}, comment = before;
+    find_echoed(search, text);
     for (const char *at = text.begin; (at = skip(at, text.end, " \t\n;&|<>()")) < text.end;) {
         const struct span word = {at, word_end(at, text.end)}, inner = unquoted(word);
         const bool is_script = inner.begin != word.begin && depth < DEPTH_MAX;
         if (find(before.end, at, ";|") < at)
             search->option = '\0';
+        if (depth == 0 && *at == '#' && at >= comment.end) {
+            comment = (struct span){at, find(at, text.end, "\n")};
+            find_in_comment(search, comment);
+        }
         find_after(search, before, word);
         if (is_script)
             find_in_words(search, inner, depth + 1);

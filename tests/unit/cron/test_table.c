@@ -44,6 +44,13 @@ static void usual_secrets_are_masked(void **state)
          "DBPW=${cron:1} MYSQLPWD=${cron:2} OLDPWD=c lftp -u ann,${cron:3} h"},
         {"sqlplus -s scott/tiger@db @/a/b.sql; ls a/b", "sqlplus -s scott/${cron:1}@db @/a/b.sql; ls a/b"},
         {"expdp userid=scott/tiger logfile=/a/b", "expdp userid=scott/${cron:1} logfile=/a/b"},
+        {"dump sqlplus scott/a@orcl; dump lftp -u bob,b h",
+         "dump sqlplus scott/${cron:1}@orcl; dump lftp -u bob,${cron:2} h"},
+        {"echo abc | gpg --passphrase-fd 0 f", "echo ${cron:1} | gpg --passphrase-fd 0 f"},
+        {"sh -c 'echo -n \"a b\"|x --password-stdin h'", "sh -c 'echo -n \"${cron:1}\"|x --password-stdin h'"},
+        {"echo $PW | sudo -S x; echo a | mail b; cat f | gpg --passphrase-fd=0"},
+        {"x # ann's password: a b", "x # ann's password: ${cron:1}"},
+        {"x a#token b # 2, nightly"},
         {"echo $${cron:1}", "echo ${cron:1}"},
         {"mkdir -p /x; find /x -print | sort --key=2; ssh -p22 h"},
         {"x --password=$PW --token \"$(cat f)\" --password-file=/f https://h:8080/a@b"},
@@ -51,6 +58,17 @@ static void usual_secrets_are_masked(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         expect_masked(cases[i][0], cases[i][1]);
+}
+
+static void names_have_no_echoed_word_or_comment(void **state)
+{
+    static const char *const cases[][2] = {{"/bin/echo abc | x", "echo-000000"}, {"x # abc", "x-000000"}};
+    char name[CRON_JOB_NAME_SIZE];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        cron_job_name(&(struct cron_entry){.command = cases[i][0]}, &(struct id){0}, name);
+        assert_string_equal(name, cases[i][1]);
+    }
 }
 
 static void random_files_keep_the_laws(void **state)
@@ -227,9 +245,10 @@ static void repeated_variables_have_a_limit(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(usual_secrets_are_masked),    cmocka_unit_test(random_files_keep_the_laws),
-        cmocka_unit_test(the_job_does_what_cron_does), cmocka_unit_test(other_secrets_give_the_same_job),
-        cmocka_unit_test(inexact_lines_have_a_reason), cmocka_unit_test(repeated_variables_have_a_limit),
+        cmocka_unit_test(usual_secrets_are_masked),        cmocka_unit_test(names_have_no_echoed_word_or_comment),
+        cmocka_unit_test(random_files_keep_the_laws),      cmocka_unit_test(the_job_does_what_cron_does),
+        cmocka_unit_test(other_secrets_give_the_same_job), cmocka_unit_test(inexact_lines_have_a_reason),
+        cmocka_unit_test(repeated_variables_have_a_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
