@@ -40,6 +40,11 @@ size_t cron_mask_size(const char *text)
     return size > 0 && text[OPENING_SIZE + size] == '}' ? OPENING_SIZE + size + 1 : 0;
 }
 
+bool cron_mask_is_numbered(const char *text)
+{
+    return cron_mask_size(text) > 0 && text[OPENING_SIZE] >= '0' && text[OPENING_SIZE] <= '9';
+}
+
 /* `name` NULL: the next number. */
 static void add_mask(struct cron_masks *masks, const char *name, const char *value, size_t size, struct buffer *out)
 {

@@ -24,6 +24,7 @@ void cron_mask_variable(struct cron_masks *masks, const char *name, const char *
 
 /* The size of the mask at the beginning of the text; 0: there is none. */
 size_t cron_mask_size(const char *text);
+bool cron_mask_is_numbered(const char *text); /* it begins with such a mask */
 /* Iterates, for the masking of output: *cursor starts at 0. False at the end. The name is "1" or "NAME". */
 bool cron_masks_next(const struct cron_masks *masks, size_t *cursor, const char **ret_name, const char **ret_value);
 

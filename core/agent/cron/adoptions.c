@@ -38,6 +38,7 @@ static void log_trouble(const struct adoption *adoption)
     id_format(JOB_ID_PREFIX, &adoption->job, job);
     LOG_WARN(stage == ADOPTION_FAILED      ? "line not adopted"
              : stage == ADOPTION_RELEASING ? "line not released; trying again each minute"
+             : stage == ADOPTION_LOST      ? "adopted line runs nowhere"
                                            : "adopted job stands down",
              LOG_STRING("job", job), LOG_STRING("reason", adoption->state.text));
 }
@@ -123,6 +124,7 @@ static void release(struct adoptions *adoptions, struct adoption *adoption, bool
     adoption_move(adoptions, adoption, restores_line && may_have_marker ? ADOPTION_RELEASING : ADOPTION_RELEASED, "");
     if (!restores_line)
         adoption->restored_ms = 0;
+    adoption->is_missing = false;
     follow_file(adoptions, adoption);
 }
 
@@ -170,8 +172,8 @@ static void log_stray(const char *path, const struct error *failure)
         LOG_INFO("restored the line of a released job", LOG_STRING("file", path));
 }
 
-/* `crontab -e` that began before a release and ends after it writes the marker again. A marked line may also have moved
- * to another file of root. */
+/* `crontab -e` that began before a release and ends after it writes the marker again. A copy of the file may have it,
+ * too. */
 static void search_strays(struct adoptions *adoptions, int64_t now_ms)
 {
     const struct release search = {
@@ -188,6 +190,8 @@ static bool follow_files(struct adoptions *adoptions, int64_t now_ms)
 {
     struct ledger *ledger = &adoptions->ledger;
     bool has_restored = false;
+    for (size_t i = 0; i < ledger_count(ledger); i++)
+        ledger_at(ledger, i)->is_missing = false;
     for (size_t i = ledger_count(ledger); i-- > 0;) {
         struct adoption *adoption = ledger_at(ledger, i);
         follow_file(adoptions, adoption);

@@ -18,10 +18,11 @@ enum adoption_stage {
     ADOPTION_NONE,
     ADOPTION_PENDING,    /* cron still runs the line */
     ADOPTION_ACTIVE,     /* the agent runs the due times after `since_ms` */
-    ADOPTION_STOOD_DOWN, /* the line came back or is gone; ACTIVE again if the comment returns */
+    ADOPTION_STOOD_DOWN, /* the line came back; ACTIVE again if the comment returns alone */
     ADOPTION_FAILED,     /* the line stays with cron */
     ADOPTION_RELEASING,  /* as ACTIVE, until the line is restored; a text says why that has failed so far */
     ADOPTION_RELEASED,   /* the agent starts nothing more */
+    ADOPTION_LOST,       /* the marked line is gone, and cron has no equal one; ACTIVE again if it returns */
 };
 
 struct adoption_state {

@@ -36,12 +36,28 @@ static void keep_secrets(struct crontab *crontab, const struct buffer *values, s
     line->secrets_size = values->size;
 }
 
+/* A secret variable with an odd name has a number, too. Zero: no memory. */
+static struct id shape_of(const struct cron_entry *entry)
+{
+    struct buffer texts;
+    buffer_init(&texts, CRON_ENTRY_SIZE_MAX);
+    buffer_append(&texts, entry->command, strlen(entry->command) + 1);
+    buffer_append(&texts, entry->input, strlen(entry->input) + 1);
+    for (const char *one = NULL; (one = cron_entry_next_variable(entry, one)) != NULL;)
+        if (cron_mask_is_numbered(one + strcspn(one, "=") + 1))
+            buffer_append(&texts, one, strlen(one) + 1);
+    const struct id shape = texts.failed == STATUS_OK ? cron_entry_id(buffer_bytes(&texts)) : (struct id){0};
+    buffer_deinit(&texts);
+    return shape;
+}
+
 static bool keep_line(void *arg, const struct cron_line *read)
 {
     struct crontab *crontab = arg;
     if (read->is_refused)
         return true;
     struct crontab_line line = {.begin = read->begin, .number = read->number, .entry = read->id, .job = read->job};
+    line.shape = shape_of(&read->entry);
     TEXT_COPY(line.user, read->entry.user);
     keep_secrets(crontab, &read->masks->values, &line);
     buffer_append(&crontab->memory, &line, sizeof line);

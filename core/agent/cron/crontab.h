@@ -9,6 +9,7 @@ struct crontab_line {
     size_t begin; /* offset in the text */
     uint32_t number;
     struct id entry;
+    struct id shape;   /* a digest of the texts with numbered masks; while it stays, each number keeps its meaning */
     struct id job;     /* of its marker; zero: cron runs the line */
     struct id new_job; /* for crontab_store; zero: no new marker */
     bool is_offered;   /* for the caller */

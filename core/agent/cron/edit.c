@@ -79,6 +79,7 @@ static void plan_adoption(struct edit *edit, struct adoption *adoption, const ui
         return;
     }
     line->new_job = adoption->job;
+    adoption->shape = line->shape;
     adoption->intent_ms = edit->now_ms;
     edit->adoptions->ledger.is_dirty = true;
     edit->adopted++;

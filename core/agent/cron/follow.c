@@ -1,9 +1,12 @@
 /* What the crontab says about a job: after a crash, once a minute, and before each start. */
 #include "agent/cron/adoptions_internal.h"
 
+#include <dirent.h>
 #include <stdio.h>
 
 #include "agent/cron/secrets.h"
+#include "agent/text.h"
+#include "base/logging.h"
 
 /* NULL: the file or the line is missing. Valid until the next find_place. */
 struct place {
@@ -38,8 +41,8 @@ static enum status load(struct adoptions *adoptions, const char *path, const str
     return crontab_check_size(*slot, err);
 }
 
-static enum status find_place(struct adoptions *adoptions, const struct adoption *adoption, struct place *ret,
-                              struct error *err)
+static enum status look_in_file(struct adoptions *adoptions, const struct adoption *adoption, struct place *ret,
+                                struct error *err)
 {
     *ret = (struct place){0};
     const enum status status = load(adoptions, adoption->path, &ret->crontab, err);
@@ -57,13 +60,95 @@ static bool is_ours(const struct place *place)
     return place->marked != NULL && place->unmarked == NULL;
 }
 
+/* --- lines that have moved --- */
+
+static bool is_followed(const struct adoption *adoption)
+{
+    return adoption->state.stage != ADOPTION_FAILED && adoption->state.stage != ADOPTION_RELEASED;
+}
+
+/* Only root can write the files of /etc, while any user can copy a marker into a crontab of their own. */
+static bool may_have_moved(const struct adoption *adoption, const struct place *place)
+{
+    return place->marked == NULL && place->unmarked == NULL && cron_path_owner(adoption->path) == NULL;
+}
+
+static bool has_line(const struct crontab *crontab, const struct adoption *adoption)
+{
+    const bool needs_marker = adoption->state.stage == ADOPTION_PENDING || adoption->state.stage == ADOPTION_RELEASING;
+    return crontab_find_marked(crontab, &adoption->job) != NULL ||
+           (!needs_marker && crontab_find_unmarked(crontab, &adoption->entry) != NULL);
+}
+
+/* A rename to a name that cron ignores is the usual way to turn a file off. Its markers can still be removed. */
+static void search_file(struct adoptions *adoptions, const char *path)
+{
+    const struct crontab *crontab = NULL;
+    struct error ignored;                              /* the inventory has a note */
+    enum cron_obstacle obstacle = CRON_OBSTACLE_COUNT; /* not asked yet: that can be slow */
+    uint32_t line;
+    if (load(adoptions, path, &crontab, &ignored) != STATUS_OK || crontab == NULL)
+        return;
+    for (size_t i = 0; i < ledger_count(&adoptions->ledger); i++) {
+        struct adoption *adoption = ledger_at(&adoptions->ledger, i);
+        if (!adoption->is_missing || !has_line(crontab, adoption))
+            continue;
+        if (obstacle == CRON_OBSTACLE_COUNT)
+            obstacle = cron_file_obstacle(&crontab->system, path, &crontab->file, &line);
+        if (obstacle != CRON_OBSTACLE_NONE && adoption->state.stage != ADOPTION_RELEASING)
+            continue;
+        LOG_INFO("adopted line has moved", LOG_STRING("from", adoption->path), LOG_STRING("to", path));
+        TEXT_COPY(adoption->path, path);
+        adoption->is_missing = false;
+        adoptions->ledger.is_dirty = true;
+    }
+}
+
+/* For all jobs at once, so that each file is read once. */
+static void search_files(struct adoptions *adoptions)
+{
+    char path[FILE_PATH_SIZE];
+    struct place place;
+    struct error ignored; /* each start and each edit reports it */
+    for (size_t i = 0; i < ledger_count(&adoptions->ledger); i++) {
+        struct adoption *adoption = ledger_at(&adoptions->ledger, i);
+        adoption->is_missing = is_followed(adoption) &&
+                               look_in_file(adoptions, adoption, &place, &ignored) == STATUS_OK &&
+                               may_have_moved(adoption, &place);
+    }
+    search_file(adoptions, "/etc/crontab");
+    (void)snprintf(path, sizeof path, "%s/etc/cron.d", adoptions->config.root);
+    DIR *listing = opendir(path);
+    if (listing == NULL)
+        return;
+    for (const struct dirent *entry; (entry = readdir(listing)) != NULL;) {
+        (void)snprintf(path, sizeof path, "/etc/cron.d/%s", entry->d_name);
+        if (entry->d_name[0] != '.')
+            search_file(adoptions, path);
+    }
+    (void)closedir(listing);
+}
+
+/* May change the path of any job. */
+static enum status find_place(struct adoptions *adoptions, struct adoption *adoption, struct place *ret,
+                              struct error *err)
+{
+    const enum status status = look_in_file(adoptions, adoption, ret, err);
+    const bool is_missing = status == STATUS_OK && may_have_moved(adoption, ret);
+    adoption->is_missing &= is_missing;
+    if (!is_missing || adoption->is_missing)
+        return status;
+    search_files(adoptions);
+    return look_in_file(adoptions, adoption, ret, err);
+}
+
 /* --- stages --- */
 
 static void describe_loss(const struct adoption *adoption, const struct place *place, char out[ADOPTION_TEXT_SIZE])
 {
     (void)snprintf(out, ADOPTION_TEXT_SIZE,
                    place->unmarked != NULL ? "the line is back in %.150s, and cron runs it"
-                                           : "the marked line is gone from %.150s",
+                                           : "the marked line is gone from %.150s, so nothing runs it",
                    adoption->path);
 }
 
@@ -84,6 +169,11 @@ static void follow(struct adoptions *adoptions, struct adoption *adoption, const
 {
     char text[ADOPTION_TEXT_SIZE];
     const enum adoption_stage stage = adoption->state.stage;
+    if (place->marked != NULL && id_is_zero(&adoption->shape) &&
+        id_compare(&place->marked->entry, &adoption->entry) == 0) {
+        adoption->shape = place->marked->shape;
+        adoptions->ledger.is_dirty = true;
+    }
     if (stage == ADOPTION_RELEASING) {
         if (!has_marker(adoption, place))
             adoption_move(adoptions, adoption, ADOPTION_RELEASED, "");
@@ -92,7 +182,9 @@ static void follow(struct adoptions *adoptions, struct adoption *adoption, const
         adoption_move(adoptions, adoption, ADOPTION_ACTIVE, "");
     } else if (!is_ours(place) && (stage != ADOPTION_PENDING || place->marked != NULL)) {
         describe_loss(adoption, place, text);
-        adoption_move(adoptions, adoption, ADOPTION_STOOD_DOWN, text);
+        if (place->unmarked == NULL)
+            adoption->state.since_ms = 0;
+        adoption_move(adoptions, adoption, place->unmarked != NULL ? ADOPTION_STOOD_DOWN : ADOPTION_LOST, text);
     }
 }
 
@@ -100,8 +192,7 @@ void follow_file(struct adoptions *adoptions, struct adoption *adoption)
 {
     struct place place;
     struct error ignored; /* each start and each edit reports it */
-    if (adoption->state.stage != ADOPTION_FAILED && adoption->state.stage != ADOPTION_RELEASED &&
-        find_place(adoptions, adoption, &place, &ignored) == STATUS_OK)
+    if (is_followed(adoption) && find_place(adoptions, adoption, &place, &ignored) == STATUS_OK)
         follow(adoptions, adoption, &place);
 }
 
@@ -110,8 +201,7 @@ void follow_file(struct adoptions *adoptions, struct adoption *adoption)
 static enum status check(struct adoptions *adoptions, struct adoption *adoption, struct place *ret, struct error *err)
 {
     char text[ADOPTION_TEXT_SIZE];
-    const enum adoption_stage stage = adoption->state.stage;
-    if (stage != ADOPTION_ACTIVE && stage != ADOPTION_RELEASING && stage != ADOPTION_STOOD_DOWN)
+    if (!is_followed(adoption) || adoption->state.stage == ADOPTION_PENDING)
         return error_set(err, STATUS_CONFLICT, "the line of this job is not adopted on this host");
     if (find_place(adoptions, adoption, ret, err) != STATUS_OK)
         return err->code;
@@ -123,14 +213,15 @@ static enum status check(struct adoptions *adoptions, struct adoption *adoption,
 }
 
 /* A user can write any text in the place of a secret, so it must not reach the command of another user. */
-static enum status fill_secrets(const struct crontab *crontab, const struct crontab_line *line,
-                                struct adopted_start *start, struct error *err)
+static enum status fill_secrets(const struct adoption *adoption, const struct crontab *crontab,
+                                const struct crontab_line *line, struct adopted_start *start, struct error *err)
 {
     const bool is_foreign =
         !start->is_system_line && strcmp(line->user, "root") != 0 && !cron_runs_as(&start->assignment, line->user);
     const size_t size = is_foreign ? 0 : line->secrets_size;
     const struct bytes secrets = {size > 0 ? crontab->secrets.data + line->secrets_begin : NULL, size};
-    const enum status status = cron_secrets_fill(secrets, &start->assignment, &start->memory, err);
+    const bool is_edited = id_is_zero(&line->shape) || id_compare(&line->shape, &adoption->shape) != 0;
+    const enum status status = cron_secrets_fill(secrets, is_edited, &start->assignment, &start->memory, err);
     if (status == STATUS_NOT_FOUND && is_foreign)
         return error_set(err, STATUS_FORBIDDEN, "only a command that runs as %s gets the secrets of that crontab",
                          line->user);
@@ -153,7 +244,7 @@ static enum status prepare(struct adoptions *adoptions, struct adoption *adoptio
     if (!allowed_has(&adoptions->config.settings->users, line->user))
         return error_set(err, STATUS_FORBIDDEN, "agent.yaml does not allow %s, the user of the line", line->user);
     start->is_system_line = cron_path_owner(adoption->path) == NULL;
-    return fill_secrets(place.crontab, line, start, err);
+    return fill_secrets(adoption, place.crontab, line, start, err);
 }
 
 enum status adoptions_prepare(struct adoptions *adoptions, const struct run_assignment *assignment,

@@ -56,6 +56,7 @@ static void encode(const struct adoption *adoption, struct buffer *out)
     put_i64(out, adoption->intent_ms);
     put_i64(out, adoption->restored_ms);
     put_u8(out, adoption->is_forgotten);
+    buffer_append(out, adoption->shape.bytes, sizeof adoption->shape.bytes);
     if (out->failed == STATUS_OK)
         store_le32(out->data + begin, (uint32_t)(out->size - begin - sizeof(uint32_t)));
 }
@@ -73,7 +74,8 @@ static bool decode(struct bytes bytes, struct adoption *ret)
     ret->intent_ms = take_i64(&reader);
     ret->restored_ms = take_i64(&reader);
     ret->is_forgotten = take_u8(&reader) != 0;
-    return !reader.failed && ret->state.stage != ADOPTION_NONE && ret->state.stage <= ADOPTION_RELEASED;
+    take_raw(&reader, ret->shape.bytes, sizeof ret->shape.bytes);
+    return !reader.failed && ret->state.stage != ADOPTION_NONE && ret->state.stage <= ADOPTION_LOST;
 }
 
 static bool decode_all(struct ledger *ledger, struct bytes file)

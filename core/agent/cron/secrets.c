@@ -25,7 +25,7 @@ static bool find_secret(struct bytes secrets, struct bytes name, unsigned *ret_i
     return false;
 }
 
-static enum status refer(struct bytes secrets, const char *text, struct buffer *out, struct error *err)
+static enum status refer(struct bytes secrets, bool is_edited, const char *text, struct buffer *out, struct error *err)
 {
     for (size_t size; *text != '\0'; text += size) {
         unsigned index;
@@ -33,6 +33,11 @@ static enum status refer(struct bytes secrets, const char *text, struct buffer *
         if (size == 0) {
             size = strncmp(text, "$${", 3) == 0 ? 3 : 1;
             buffer_append(out, text, size);
+        } else if (is_edited && cron_mask_is_numbered(text)) {
+            return error_set(
+                err, STATUS_STALE,
+                "the marked line was edited, so %.*s may be another secret now; undo the edit, or release the line and adopt it again",
+                (int)size, text);
         } else if (find_secret(secrets, (struct bytes){text + strlen(MASK_BEGIN), size - strlen(MASK_BEGIN "}")},
                                &index)) {
             buffer_appendf(out, "${var:" VARIABLE_NAME "}", index);
@@ -43,17 +48,17 @@ static enum status refer(struct bytes secrets, const char *text, struct buffer *
     return out->failed == STATUS_OK ? STATUS_OK : error_set(err, out->failed, "the job is too large");
 }
 
-static enum status refer_within(struct bytes secrets, cJSON *value, struct error *err)
+static enum status refer_within(struct bytes secrets, bool is_edited, cJSON *value, struct error *err)
 {
     cJSON *member;
     cJSON_ArrayForEach(member, value)
-        if (refer_within(secrets, member, err) != STATUS_OK)
+        if (refer_within(secrets, is_edited, member, err) != STATUS_OK)
             return err->code;
     if (!cJSON_IsString(value) || strstr(value->valuestring, MASK_BEGIN) == NULL)
         return STATUS_OK;
     struct buffer text;
     buffer_init(&text, RUN_ASSIGNMENT_MAX);
-    enum status status = refer(secrets, value->valuestring, &text, err);
+    enum status status = refer(secrets, is_edited, value->valuestring, &text, err);
     if (status == STATUS_OK && cJSON_SetValuestring(value, text.data) == NULL)
         status = error_set(err, STATUS_NO_MEMORY, "out of memory");
     buffer_deinit(&text);
@@ -90,13 +95,13 @@ static enum status write_assignment(struct bytes secrets, const cJSON *config, s
     return STATUS_OK;
 }
 
-enum status cron_secrets_fill(struct bytes secrets, struct run_assignment *assignment, struct buffer *memory,
-                              struct error *err)
+enum status cron_secrets_fill(struct bytes secrets, bool is_edited, struct run_assignment *assignment,
+                              struct buffer *memory, struct error *err)
 {
     cJSON *config = NULL;
     enum status status = json_parse(assignment->config.data, assignment->config.size, &config, err);
     if (status == STATUS_OK)
-        status = refer_within(secrets, config, err);
+        status = refer_within(secrets, is_edited, config, err);
     if (status == STATUS_OK)
         status = write_assignment(secrets, config, assignment, memory, err);
     cJSON_Delete(config);

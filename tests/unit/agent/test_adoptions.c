@@ -19,6 +19,7 @@
 #include "agent/supervisor/as_cron.h"
 
 #define TAB "/etc/cron.d/tab"
+#define MOVED "/etc/cron.d/moved"
 #define OF_ANN "/var/spool/cron/crontabs/ann"
 #define FIRST "\t* * * * * root first --password=tiger-lily\n"
 #define SECOND "5 4 * * * root second\n"
@@ -387,11 +388,45 @@ static void a_job_stands_down_and_continues(void **state)
         assert_int_equal(try_start(), STATUS_OK);
         put(TAB, texts[i]);
         assert_int_equal(try_start(), STATUS_CONFLICT);
-        expect_stage(&job_1, ADOPTION_STOOD_DOWN, reasons[i]);
+        expect_stage(&job_1, i == 1 ? ADOPTION_LOST : ADOPTION_STOOD_DOWN, reasons[i]);
     }
     adoptions_release(adoptions, &job_1, true);
     work_at(1, 20);
     expect_text(HEAD SECOND FIRST);
+}
+
+static void a_job_follows_its_line_into_another_file(void **state)
+{
+    (void)state;
+    adopt_first();
+    assert_int_equal(rename(at(TAB), at(MOVED)), 0);
+    assert_int_equal(try_start(), STATUS_OK);
+    assert_int_equal(rename(at(MOVED), at(TAB ".off")), 0);
+    work_at(1, 20);
+    restart();
+    expect_stage(&job_1, ADOPTION_LOST, "gone from " MOVED);
+    put("/etc/crontab", TEXT);
+    work_at(2, 20);
+    expect_stage(&job_1, ADOPTION_STOOD_DOWN, "back in /etc/crontab");
+    assert_int_equal(unlink(at("/etc/crontab")) | rename(at(TAB ".off"), at(MOVED)), 0);
+    work_at(3, 20);
+    expect_stage(&job_1, ADOPTION_ACTIVE, "");
+}
+
+static void a_release_ends_only_when_the_moved_marker_is_gone(void **state)
+{
+    (void)state;
+    adopt_first();
+    work_at(0, 50);
+    assert_int_equal(rename(at(TAB), at(MOVED)), 0);
+    adoptions_release(adoptions, &job_1, true);
+    work_at(1, 0);
+    expect_stage(&job_1, ADOPTION_RELEASING, "");
+    assert_int_equal(try_start(), STATUS_OK);
+    work_at(1, 10);
+    expect_stage(&job_1, ADOPTION_RELEASED, "");
+    assert_int_equal(rename(at(MOVED), at(TAB)), 0);
+    expect_text(TEXT);
 }
 
 static void only_a_new_preview_takes_a_line_again(void **state)
@@ -440,6 +475,32 @@ static void a_start_gets_the_secrets_of_its_line(void **state)
     assert_int_equal(prepare("{}", MINUTE_MS, &start), STATUS_CONFLICT);
     settings.users.count = 0;
     assert_int_equal(prepare("{}", due_ms, &start), STATUS_FORBIDDEN);
+}
+
+static enum status start_with(const char *text)
+{
+    struct adopted_start start;
+    put(TAB, text);
+    const enum status status = prepare("{\"a\": \"${cron:1}\"}", INT64_MAX, &start);
+    if (status == STATUS_OK)
+        adopted_start_deinit(&start);
+    return status;
+}
+
+static void an_edited_line_fills_no_numbered_mask(void **state)
+{
+    (void)state;
+    adopt_first();
+    assert_int_equal(start_with(HEAD MARK_1 "* * * * * root TOKEN=other first --password=tiger-lily\n"), STATUS_STALE);
+    assert_non_null(strstr(err.message, "the marked line was edited"));
+    restart();
+    assert_int_equal(start_with("A-TOKEN=other\n" MARK_1 FIRST), STATUS_STALE);
+    assert_int_equal(start_with("NEW_TOKEN=a\n" MARK_1 "@daily root first --password=new\n"), STATUS_OK);
+
+    put("/adoptions", "damaged");
+    restart();
+    order(&job_1, 0);
+    assert_int_equal(start_with(HEAD MARK_1 FIRST), STATUS_OK);
 }
 
 static void a_job_continues_after_the_clock_was_set_back(void **state)
@@ -547,6 +608,16 @@ static void a_copied_marker_makes_the_agent_write_no_other_crontab(void **state)
     assert_int_equal(after.st_size, before.st_size);
 }
 
+static void a_job_follows_no_marker_into_the_crontab_of_a_user(void **state)
+{
+    (void)state;
+    put_of_ann(MARK_1 "@daily x\n");
+    adopt_first();
+    assert_int_equal(unlink(at(TAB)), 0);
+    assert_int_equal(try_start(), STATUS_CONFLICT);
+    expect_stage(&job_1, ADOPTION_LOST, "so nothing runs it");
+}
+
 static void the_secrets_of_a_user_reach_no_other(void **state)
 {
     static const char config[] = "{\"user\":\"ann\",\"command\":\"x ${cron:1}\"}", other[] = "{\"user\":\"root\"}";
@@ -587,6 +658,10 @@ int main(void)
         CASE(a_failed_write_leaves_the_line_where_it_is),
         CASE(the_records_have_a_limit),
         CASE(a_job_stands_down_and_continues),
+        CASE(a_job_follows_its_line_into_another_file),
+        CASE(a_release_ends_only_when_the_moved_marker_is_gone),
+        CASE(a_job_follows_no_marker_into_the_crontab_of_a_user),
+        CASE(an_edited_line_fills_no_numbered_mask),
         CASE(only_a_new_preview_takes_a_line_again),
         CASE(a_marker_that_an_editor_brings_back_goes_again),
         CASE(a_start_gets_the_secrets_of_its_line),
