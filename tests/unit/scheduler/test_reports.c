@@ -81,6 +81,54 @@ static void a_silent_host_that_is_up_is_missed_after_an_hour(void **state)
     assert_int_equal(troubles_of(s.w, s.serial), TROUBLE_MISSED);
 }
 
+static void set_line(struct scene *s, uint32_t host, enum copy_stage stage)
+{
+    const struct job_row job = job_of(s->w, &s->job);
+    struct copy_confirmation item = {
+        .job = s->job, .host = host, .stage = stage, .held = {job.version, job.updated_ms, 7}};
+    if (stage == COPY_FAILED)
+        strcpy(item.text, "the line is gone");
+    assert_int_equal(confirm(s->w, item), STATUS_OK);
+}
+
+static void a_line_that_runs_nowhere_fails_and_one_that_cron_has_back_does_not(void **state)
+{
+    struct job_spec spec = hourly_job("*", true);
+    spec.rules.cron_entry = TEXTS("entry");
+    struct scene s = scene_begin(*state, spec);
+    for (uint32_t host = 1; host <= 2; host++) {
+        struct buffer command = command_buffer();
+        copy_adopt_encode(&(struct copy_adoption){s.job, host, {.path = "/etc/crontab", .digest = {9}}}, 1, &command);
+        assert_int_equal(world_apply(s.w, &command).status, STATUS_OK);
+        set_line(&s, host, COPY_ACTIVE);
+    }
+    set_line(&s, 1, COPY_FAILED);
+    for (uint32_t number = 1; number <= 2; number++) { /* the agent is silent, or reports a skip */
+        struct due_report skip = range_of(&s, 1, number, number, RUN_SKIPPED);
+        const struct id run = run_of(&s, number);
+        skip.report.reason = REASON_STOOD_DOWN;
+        pass_to(&s, number);
+        succeed(&s, 2, 2, number);
+        if (number == 1)
+            scene_pass(&s, REPORT_SLACK_MS);
+        else
+            assert_int_equal(tell(&s, skip), STATUS_OK);
+        assert_member(s.w, &run, "error", "1 of 2 hosts failed: web-1: the line is gone");
+        assert_int_equal(troubles_of(s.w, s.serial), TROUBLE_FAILED);
+    }
+    scene_pass(&s, MINUTE);
+    assert_true(s.failed > 0 && s.recovered == 0);
+    set_line(&s, 1, COPY_STOOD_DOWN);
+    pass_to(&s, 3);
+    succeed(&s, 2, 2, 3);
+    assert_round(&s, 3, RUN_SUCCESS, "");
+    set_line(&s, 2, COPY_STOOD_DOWN);
+    pass_to(&s, 4);
+    assert_round(&s, 4, RUN_SKIPPED, "stood_down");
+    assert_int_equal(troubles_of(s.w, s.serial), 0);
+    assert_true(s.recovered == 1 && s.other == 0);
+}
+
 static void a_cancel_reaches_the_hosts_that_run(void **state)
 {
     struct scene s = scene_begin(*state, hourly_job("*", true));
@@ -254,6 +302,7 @@ int main(void)
         CASE(retries_count_once_and_failures_disable_the_job),
         CASE(a_host_without_a_report_has_missed_the_run_until_it_reports),
         CASE(a_silent_host_that_is_up_is_missed_after_an_hour),
+        CASE(a_line_that_runs_nowhere_fails_and_one_that_cron_has_back_does_not),
         CASE(a_cancel_reaches_the_hosts_that_run),
         CASE(a_boot_and_an_outdated_schedule_concern_only_their_host),
         CASE(impossible_reports_change_nothing),

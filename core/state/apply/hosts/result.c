@@ -96,7 +96,7 @@ static bool add_failed(void *arg, const struct host_run *run)
     else if (strcmp(f->cause, run->error) != 0)
         f->cause[0] = '\0';
     f->has_any = true;
-    f->has_answer |= run->phase != HOST_UNKNOWN && !run->is_unanswered;
+    f->has_answer |= run->phase != HOST_UNKNOWN && (!run->is_unanswered || run->outcome == RUN_FAILED);
     return !f->names.is_full || f->cause[0] != '\0' || !f->has_answer;
 }
 

@@ -37,7 +37,7 @@ static enum status take_done(struct rollout *r, struct host_run *run)
     enum status status = state_get_ledger(&r->view, (uint64_t)r->row.serial, run->host, &ledger, r->a->err);
     const struct result_range *range = status ? NULL : ledger_find(&ledger, r->row.scheduled_ms);
     if (result_range_outcome(range, r->row.scheduled_ms) == RUN_SUCCESS)
-        host_run_take_range(r, run, range);
+        status = host_run_take_range(r, run, range);
     return status;
 }
 

@@ -1,5 +1,6 @@
 /* Host runs that the agent decides: how long a round waits for them, and how they take a result. */
 #include "state/apply/results/results_internal.h"
+#include "state/copies/read.h"
 
 static int64_t later(int64_t a_ms, int64_t b_ms)
 {
@@ -85,6 +86,61 @@ static void follow_agent(struct rollout *r, struct host_run *run, const struct h
         wait_for_report(r, run, host);
 }
 
+/* --- adopted lines that the agent does not run --- */
+
+/* NOT_FOUND: the host had not adopted the line at that time, or its copy has another stage. */
+static enum status find_line(struct rollout *r, const struct host_run *run, enum copy_stage stage, struct copy_row *ret)
+{
+    if (r->plan.rules.cron_entry.size == 0 || run->attempt > 0)
+        return STATUS_NOT_FOUND;
+    const enum status status = state_get_copy(&r->view, &r->plan.id, run->host, ret, r->a->err);
+    return status || (ret->stage == stage && ret->held.version != 0 && ret->start_after_ms < r->row.scheduled_ms)
+               ? status
+               : STATUS_NOT_FOUND;
+}
+
+/* Cron does not run the line either. */
+static void fail_for_copy(const struct rollout *r, struct host_run *run, const struct copy_row *copy)
+{
+    const size_t size = utf8_cut(copy->text, strlen(copy->text), sizeof run->error - 1);
+    memcpy(run->error, copy->text, size);
+    run->error[size] = '\0';
+    host_run_end(r, run, RUN_FAILED, REASON_NONE);
+}
+
+/* An agent that has failed to take an edit still runs the version before, so it gets a moment to report. */
+static enum status limit_wait(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    const int64_t until_ms = r->row.begun_ms + r->plan.rules.spread_ms + r->plan.rules.jitter_ms + REPORT_SLACK_MS;
+    struct copy_row copy;
+    if (run->phase != HOST_AWAITED || host == NULL || !host->is_up)
+        return STATUS_OK;
+    const enum status status = find_line(r, run, COPY_FAILED, &copy);
+    if (status)
+        return or_absent(status);
+    run->is_unanswered = r->a->now_ms >= until_ms;
+    if (run->is_unanswered)
+        fail_for_copy(r, run, &copy);
+    else if (until_ms < run->timer_ms)
+        run->timer_ms = until_ms;
+    return STATUS_OK;
+}
+
+/* A host whose cron has the line back stays in the round, which then says why the agent has not run it. */
+static enum status leave_out(struct rollout *r, struct host_run *run, enum awaiting *ret)
+{
+    struct copy_row copy;
+    const enum status status = find_line(r, run, COPY_STOOD_DOWN, &copy);
+    *ret = status ? AWAITING_NEEDLESS : AWAITING_FOLLOWED;
+    if (status)
+        host_run_end(r, run, RUN_SKIPPED, REASON_HANDOVER);
+    else
+        end_unanswered(r, run, RUN_SKIPPED, REASON_STOOD_DOWN);
+    return or_absent(status);
+}
+
+/* --- who decides --- */
+
 static enum status find_decider(struct rollout *r, const struct host_run *run, const struct host_row *host,
                                 enum decider *ret)
 {
@@ -112,21 +168,20 @@ enum status host_run_await(struct rollout *r, struct host_run *run, const struct
         return status;
     const struct result_range *range = ledger_find(&ledger, r->row.scheduled_ms);
     const bool is_reported = range != NULL && (decider == DECIDER_AGENT || range->first_ms <= r->row.scheduled_ms);
-    *ret = is_reported || decider == DECIDER_AGENT ? AWAITING_FOLLOWED
-           : decider == DECIDER_NONE               ? AWAITING_NEEDLESS
-                                                   : AWAITING_NOT;
+    *ret = is_reported || decider == DECIDER_AGENT ? AWAITING_FOLLOWED : AWAITING_NOT;
     if (is_reported) {
-        host_run_take_range(r, run, range);
+        status = host_run_take_range(r, run, range);
     } else if (decider == DECIDER_AGENT) {
         follow_agent(r, run, host);
+        status = limit_wait(r, run, host);
     } else if (decider == DECIDER_NONE) {
-        host_run_end(r, run, RUN_SKIPPED, REASON_HANDOVER);
+        status = leave_out(r, run, ret);
     } else if (run->is_autonomous) { /* the agent has given the job back before this time */
         run->is_autonomous = run->is_overdue = false;
         run->phase = HOST_DELAYED;
         run->timer_ms = 0;
     }
-    return STATUS_OK;
+    return status;
 }
 
 /* --- results --- */
@@ -140,12 +195,13 @@ bool host_run_takes_report(const struct host_run *run)
     return run->is_autonomous ? run->is_unanswered : run->outcome == RUN_SKIPPED && run->attempt == 0;
 }
 
-void host_run_take_range(struct rollout *r, struct host_run *run, const struct result_range *range)
+enum status host_run_take_range(struct rollout *r, struct host_run *run, const struct result_range *range)
 {
+    struct copy_row copy;
     const enum run_status outcome = result_range_outcome(range, r->row.scheduled_ms);
     if (outcome == RUN_PENDING) {
         end_unanswered(r, run, RUN_SKIPPED, REASON_NOT_REPORTED);
-        return;
+        return STATUS_OK;
     }
     run->is_autonomous = true;
     run->is_unanswered = false;
@@ -154,6 +210,12 @@ void host_run_take_range(struct rollout *r, struct host_run *run, const struct r
     host_run_end(r, run, outcome, range->reason);
     if (outcome != RUN_SKIPPED && r->row.started_ms == 0)
         r->row.started_ms = r->row.scheduled_ms < r->a->wall_ms ? r->row.scheduled_ms : r->a->wall_ms;
+    if (outcome != RUN_SKIPPED || range->reason != REASON_STOOD_DOWN)
+        return STATUS_OK;
+    const enum status status = find_line(r, run, COPY_FAILED, &copy);
+    if (!status)
+        fail_for_copy(r, run, &copy);
+    return or_absent(status);
 }
 
 enum status write_reported_run(struct rollout *r, const struct host_run *before, struct host_run *after)

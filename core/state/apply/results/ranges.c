@@ -31,8 +31,9 @@ static enum status follow_round(struct apply *a, struct recheck *c, const struct
     host_run_name_again(&r, &run);
     rollout_note_report(&r, c->is_late, r.row.scheduled_ms);
     c->is_live |= !r.row.has_ended && !r.row.is_late;
-    host_run_take_range(&r, &run, range);
-    status = write_reported_run(&r, &before, &run);
+    status = host_run_take_range(&r, &run, range);
+    if (!status)
+        status = write_reported_run(&r, &before, &run);
     return status ? status : rollout_close(&r);
 }
 

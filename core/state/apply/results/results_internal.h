@@ -23,7 +23,7 @@ enum awaiting {
 must_use enum status host_run_await(struct rollout *r, struct host_run *run, const struct host_row *host,
                                     enum awaiting *ret);
 bool host_run_takes_report(const struct host_run *run);
-void host_run_take_range(struct rollout *r, struct host_run *run, const struct result_range *range);
+must_use enum status host_run_take_range(struct rollout *r, struct host_run *run, const struct result_range *range);
 /* As write_host_run, also in a round that has ended or is packed. */
 must_use enum status write_reported_run(struct rollout *r, const struct host_run *before, struct host_run *after);
 
