@@ -29,10 +29,26 @@ static bool is_open_literal(const char *text, size_t size, bool first)
     return is_named || (size > 0 && strspn(text, "; ") >= size);
 }
 
+/* "${cron:NAME}" stands for a secret that stays on its host (cron/masks.h). 0: the text does not begin with one. */
+static size_t cron_reference_size(const char *text, size_t size)
+{
+    static const char opening[] = "${cron:";
+    const size_t first = sizeof opening - 1;
+    size_t at = first;
+    if (size <= first || strncmp(text, opening, first) != 0)
+        return 0;
+    while (at < size && (text[at] == '_' || (text[at] >= '0' && text[at] <= '9') ||
+                         ((text[at] | 0x20) >= 'a' && (text[at] | 0x20) <= 'z')))
+        at++;
+    return at > first && at < size && text[at] == '}' ? at + 1 : 0;
+}
+
 bool secret_value_is_open(const char *value, size_t size)
 {
     if (memmem(value, size, "${", 2) == NULL)
         return false;
+    if (cron_reference_size(value, size) == size)
+        return true;
     char *copy = strndup(value, size);
     const char *at = copy;
     bool any = false, open = copy != NULL, first = true;
@@ -69,6 +85,7 @@ size_t secret_step(const char *text, size_t at)
     if (strncmp(text + at, "$${", 3) == 0) /* "$${" is no reference */
         return at + 3;
     size_t size = secret_reference_size(text + at);
+    size = size > 0 ? size : cron_reference_size(text + at, SIZE_MAX);
     return at + (size > 0 ? size : 1);
 }
 
