@@ -116,11 +116,20 @@ static void append_failure(struct buffer *out, const cJSON *event)
         buffer_appendf(out, " (%d runs in a row)", count);
 }
 
+static bool is_about_hosts(const cJSON *event)
+{
+    return strncmp(text_of(event, "event"), "hosts_", strlen("hosts_")) == 0;
+}
+
 /* Appends the event without the reason: "backup failed". */
 static void append_sentence(struct buffer *out, const cJSON *event)
 {
     const char *kind = text_of(event, "event");
     int count = number_of(event, "count");
+    if (is_about_hosts(event)) {
+        buffer_append_string(out, strcmp(kind, "hosts_lost") == 0 ? "Hosts are lost" : "The hosts are back");
+        return;
+    }
     append_line(out, text_of(event, "job"), JOB_NAME_MAX);
     if (strcmp(kind, "failed") == 0) {
         append_failure(out, event);
@@ -237,7 +246,8 @@ static void write_single(struct run_message *message, const cJSON *event)
     append_sentence(&message->subject, event);
     buffer_append_string(out, text_of(event, "summary"));
     buffer_append_string(out, "\n\n");
-    append_fact(out, "Job: ", event, "job");
+    if (!is_about_hosts(event))
+        append_fact(out, "Job: ", event, "job");
     if (text_of(event, "execution")[0] != '\0' || strcmp(text_of(event, "event"), "missed") == 0)
         append_fact(out, "Scheduled: ", event, "scheduled_time");
     append_fact(out, "Noticed: ", event, "at");

@@ -82,6 +82,7 @@ static void test_sentences(void **state)
         {"\"event\":\"recovered\",\"status\":\"success\",\"execution\":\"exec_1\"", "a succeeded again"},
         {"\"event\":\"recovered\"", "a is ok again"},
         {"\"event\":\"held\"", "a is held"},
+        {"\"event\":\"hosts_lost\"", "Hosts are lost"},
         {"\"event\":\"deleted\"", "a was deleted"},
         {"\"event\":\"missed\"", "a missed a run"},
         {"\"event\":\"missed\",\"count\":7,\"reason\":\"no_node\"", "a missed 7 runs"},
