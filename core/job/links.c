@@ -173,6 +173,19 @@ static enum status name_children(struct state_view *view, const struct link_list
     return STATUS_OK;
 }
 
+enum status depends_name_children(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err)
+{
+    struct link_list links;
+    char names[LISTED_SIZE] = "";
+    bool has_others = false;
+    enum status status = list_links(view, LINK_CHILD, serial, DEPENDS_ON_MAX, &links, err);
+    if (status == STATUS_OK)
+        status = name_children(view, &links, &(struct scope){.tags_size = 0}, names, &has_others, err);
+    free(links.items);
+    buffer_append_string(out, names);
+    return status;
+}
+
 enum status depends_check_none(const struct state *state, uint64_t serial, const struct scope *scope, struct error *err)
 {
     struct state_view view;

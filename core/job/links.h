@@ -55,6 +55,9 @@ cJSON *depends_list(struct state_view *view, struct bytes items);
 /* Appends ',"depends_on":[...]' for a job with such links. */
 must_use enum status depends_append(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err);
 
+/* Appends "a, b and 3 more" for the jobs of any scope that depend on this one; nothing if there are none. */
+must_use enum status depends_name_children(struct state_view *view, uint64_t serial, struct buffer *out,
+                                           struct error *err);
 /* CONFLICT if other jobs depend on this one; with their names if they are in `scope`. */
 must_use enum status depends_check_none(const struct state *state, uint64_t serial, const struct scope *scope,
                                         struct error *err);

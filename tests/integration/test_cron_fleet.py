@@ -124,7 +124,7 @@ class Fleet(CtlCase):
         self.assertRegex(preview, r"(?s)Not adopted: agent.yaml does not have allow_adopt: true.*db-1.*Remedy: ")
         self.assertIn("add --yes", self.ctl("cron", "adopt", "--all", code=USAGE)[1])
         self.assertIn("nothing was changed", self.answering("cron", "adopt", "--all", answer="n\n", code=REFUSED)[1])
-        self.assertIn("6 lines on 3 hosts become 3 jobs", self.out("cron", "adopt", "--all", "--dry-run"))
+        self.assertRegex(self.out("cron", "adopt", "--all", "--dry-run"), "(?s)6 lines on 3 hosts become 3 jobs.*All who may read jobs will see these commands")
         self.ctl("cron", "adopt", code=USAGE)
         self.ctl("cron", "adopt", "--all", "--hosts", "wep-*", code=NOT_FOUND)
         self.ctl("cron", "get", "zzzz", code=NOT_FOUND)
@@ -177,6 +177,44 @@ class Fleet(CtlCase):
         block, = (command for command in GUIDE[title].commands if command.startswith("chronosctl") and command.endswith("\n"))
         return "".join(self.out(*shlex.split(line)[1:], *more) for line in block.splitlines())
 
+    def check_edits(self):
+        """All lines are adopted."""
+        host, path = self.web[0], self.web[0].root / "etc/cron.d/backup"
+        original, name = path.read_text(), self.entries("search=backup")[0]["job"]["name"]
+        self.assertNotIn("edited", self.out("cron", "list") + self.out("status"))
+        path.write_text(original.replace(": 0 4", ": 0 6"))
+        host.write("more", f"0 */1 * * * {USER} /usr/local/bin/clean\n0 0 * * * {USER} tar c x-$(date +%F)\n#chronos:job_{'0' * 25}1: 0 2 * * * {USER} stray\n")
+        host.rescan()
+        wait_for(lambda: len(self.entries("reason=edited,comment")) == 2, "the edits")
+        out = self.out("cron", "list")
+        self.assertRegex(out, r"web-1 +\S+ +0 6 \* \* \* .* edited +" + name)
+        self.assertIn(f'on web-1: the crontab was edited; the job differs from the line in "schedule", and runs: 0 4 * * * {USER} /usr/local/bin/backup --all\n  Remedy: undo', out)
+        self.assertIn("date + [input after %: F)]", out)
+        self.assertRegex(out, r"on web-1: cron runs it beside the adopted \w+, so the command runs twice")
+        self.assertRegex(self.out("status"), "Cron: +1 marked line edited by hand.*\nCron: +1 marked line that neither cron nor a job runs")
+        self.ctl("job", "update", name, "--schedule", "0 6 * * *")
+        self.assertRegex(self.out("cron", "list", "--reason", "edited,job_edited"), r"\A.*\n\w+ +web-2 .* job_edited .*\n.*the job was edited; .* runs: 0 6 .*\n\Z")
+        self.ctl("job", "update", name, "--schedule", "0 4 * * *")
+        path.write_text(original)
+        path.with_name("more").unlink()
+        host.rescan()
+        wait_for(lambda: self.entries("reason=edited,job_edited,comment") == [], "the former files")
+
+    def check_warnings(self, name):
+        """The job has a line with a password on three hosts."""
+        self.assertIn("${cron:DB_PASSWORD}", self.out("job", "export"))
+        self.node.create(name="after", depends_on=[name], command="true")
+        self.ctl("job", "update", name, "--tag", "team=a")
+        self.ctl("job", "trigger", name)
+        self.ctl("job", "disable", name)
+        self.assertRegex(self.out("cron", "release", name, "--dry-run"), "(?s)stays, without hosts.* will stop: after.*is disabled, but cron will run")
+        wait_for(lambda: "only where its line is adopted" in self.out("job", "explain", name, "--host", "db-1"), "the hosts of the run")
+        self.assertIn("The job is disabled now.", self.out("job", "explain", name, "--host", "web-1"))
+        self.ctl("job", "delete", "after")
+        file = self.db.work / "jobs.json"
+        file.write_text(json.dumps({"name": "other", "schedule": "@manually", "command": "true", "tags": {"team": "a"}}))
+        self.assertIn("would go back to cron on 3 hosts", self.ctl("job", "apply", "-f", str(file), "--prune", "--tag", "team=a", "--dry-run")[1])
+
     def test_the_guide(self):
         before = [host.files() for host in self.web]
         self.assertIn("chronos agent join", self.follow("1. Join the machines"))
@@ -189,9 +227,11 @@ class Fleet(CtlCase):
         self.assertRegex(out, r"(?s)5 lines on 3 hosts become 3 jobs.*backup-\w+ \(exists\) +web-2.*Adopted 5 lines on 3 hosts")
         self.assertEqual(self.node.post("/api/v1/cron/adopt", request).status, 200, "a request can be repeated")
         self.assertIn("6 lines are adopted already", self.out("cron", "adopt", "--all"))
+        self.check_edits()
         names = re.findall(r"^(?:backup|clean)-\w+", self.follow("5. Use the jobs"), re.M)
         self.assertEqual(len(set(names)), 3)
         clean = self.entries("search=clean")[0]["job"]["name"]
+        self.check_warnings(clean)
         self.assertIn("stays on its other hosts", self.out("cron", "release", clean, "--hosts", "web-2", "--yes"))
         self.assertRegex(self.out("cron", "list"), r"2 adopted, 1 comment|1 adoptable, 2 adopted")
         self.assertIn("Released 5 lines on 3 hosts.", self.follow("6. Give it back", "--yes"))
@@ -231,7 +271,7 @@ class Fleet(CtlCase):
         edited.rescan()
         stray, = wait_for(lambda: self.entries("search=stray"), "the copied marker")
         self.assertEqual((stray["job"], stray["groups"][0]["reason"]), (None, "comment"))
-        self.ctl("cron", "release", "--all", "--yes", "--wait", "0s")
+        self.assertIn("its line goes back to cron on 2 hosts", self.ctl("job", "delete", second)[1])
         for host in (away, edited):
             self.assertNotIn("#chronos", host.files()["gone"])
             self.assertEqual(self.node.delete(f"/api/v1/hosts/{host.name}").status, 204)

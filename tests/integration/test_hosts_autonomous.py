@@ -136,7 +136,7 @@ class AutonomousTest(CtlCase):
         for caller in ("editor", "web"):
             self.ask("DELETE", "jobs/adopted", status=403, caller=caller)
             self.ask("POST", "jobs/adopted/handover", {"force": True}, 403, caller)
-        self.ask("PATCH", "jobs/adopted", {"schedule": "* * * * *"}, 403, "editor")
+        self.assertIn("adopted from cron", self.ask("PATCH", "jobs/adopted", {"schedule": "* * * * *"}, 403, "editor")["detail"])
         self.ask("PATCH", "jobs/adopted", {"name": "renamed"})
         self.assertEqual(self.ask("POST", "jobs/renamed/rollback/1")["cron_entry"], ENTRY)
         self.assertEqual(self.job("adopted")["copies"]["all"], 0)
@@ -224,7 +224,7 @@ class AutonomousTest(CtlCase):
             self.settle(name, count)
         self.restore(snapshot)
         wait_for(lambda: sorted(self.stages().values()) == 2 * ["newer"] + 3 * ["unknown"], "the hosts to list their jobs")
-        self.assertRegex(self.out("status"), "Copies: +3 unknown, 2 newer; see")
+        self.assertRegex(self.out("status"), "Copies: +3 unknown, 2 newer; see .* still run the unknown jobs")
         self.assertIn("host drop lost", str(self.ask("POST", "jobs?dry_run=true", document)["warnings"]))
         self.assertIn("newer version", str(self.ask("PATCH", "jobs/edited?dry_run=true", {"description": "x"})["warnings"]))
 

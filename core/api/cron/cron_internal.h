@@ -79,6 +79,7 @@ struct cron_request {
     /* What the client asks for: */
     struct buffer patterns, names; /* texts: hosts; entries or jobs. Empty: all */
     char user[CRON_USER_MAX + 2], kind[16], search[CRON_SEARCH_SIZE], digest[2 * CRON_PLAN_DIGEST_SIZE + 2];
+    char reasons[64]; /* with commas */
     bool has_adoptable, is_adoptable, is_dry;
     struct page page;
     uint8_t peer[16];
@@ -93,6 +94,8 @@ struct cron_request {
     struct cron_entry entry; /* the present one */
     struct id entry_id;
     struct id job, marked_job; /* that has its id; that a host has adopted it as. Zero: none */
+    struct id compared_job;    /* with the present entry; zero: none yet */
+    uint32_t job_line;         /* offset in `line_texts`: what that job runs; 0: the same as the entry */
     struct buffer listed;      /* of the route */
     struct buffer out;
     struct json_writer w;
@@ -142,6 +145,11 @@ must_use enum status cron_lines_of_job(struct cron_request *r, const struct id *
 void cron_block_line(struct line *line, const char *reason, const char *detail, const char *remedy);
 /* Sorts the lines, and writes "groups" with at most `names_max` hosts each. */
 void cron_write_groups(struct cron_request *r, size_t names_max);
+
+/* --- edits.c --- */
+
+/* Gives an adopted line of the present entry a reason if its job runs something else. */
+must_use enum status cron_judge_edits(struct cron_request *r, const struct id *job, struct line *line);
 
 /* --- entries.c --- */
 

@@ -138,10 +138,11 @@ static enum status read_place(struct cron_request *r, uint32_t host, struct cron
     return STATUS_OK;
 }
 
-/* Any user can copy a marker into a crontab of their own. */
-static bool is_of_other_file(const struct copy_row *copy, const struct cron_place *place)
+/* Any user can copy a marker into a crontab of their own. The agent follows the job's own line into a renamed file. */
+static bool is_of_other_file(const struct cron_request *r, const struct copy_row *copy, const struct cron_place *place)
 {
-    return copy->source.path[0] != '\0' && strcmp(copy->source.path, place->path) != 0;
+    const bool is_followed = copy->stage == COPY_ACTIVE && id_compare(&place->job, &r->job) == 0;
+    return !is_followed && copy->source.path[0] != '\0' && strcmp(copy->source.path, place->path) != 0;
 }
 
 static enum status add_line(struct cron_request *r, struct cron_host *host)
@@ -158,9 +159,11 @@ static enum status add_line(struct cron_request *r, struct cron_host *host)
     line.number = place.line;
     memcpy(line.digest, place.file_digest, sizeof line.digest);
     status = id_is_zero(job) ? STATUS_NOT_FOUND : state_get_copy(r->view, job, host->serial, &copy, r->err);
-    if (status == STATUS_OK && copy.stage != COPY_DROPPED && !(is_marked && is_of_other_file(&copy, &place))) {
+    if (status == STATUS_OK && copy.stage != COPY_DROPPED && !(is_marked && is_of_other_file(r, &copy, &place))) {
         take_copy(r, &copy, &line);
         r->marked_job = *job;
+        if (is_marked && copy.stage == COPY_ACTIVE)
+            status = cron_judge_edits(r, job, &line);
     } else if (is_marked) {
         cron_block_line(&line, "comment", "the line is a comment, and no job runs in its place",
                         "chronos agent release --all on the host restores it");
@@ -184,7 +187,7 @@ enum status cron_lines_of_entry(struct cron_request *r)
     char id[ID_TEXT_SIZE];
     uint32_t serial = 0;
     clear_lines(r);
-    r->job = r->marked_job = (struct id){{0}};
+    r->job = r->marked_job = r->compared_job = (struct id){{0}};
     id_format(CRON_ENTRY_PREFIX, &r->entry_id, id);
     enum status status = or_none(state_find_adopted_job(r->view, id, &r->job, r->err));
     while (status == STATUS_OK &&

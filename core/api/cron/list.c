@@ -138,12 +138,25 @@ static enum status write_row(struct cron_request *r, const struct listed_entry *
     return STATUS_OK;
 }
 
+static bool is_listed(const char *words, const char *word)
+{
+    for (size_t size; word != NULL && *words != '\0'; words += size + (words[size] == ',')) {
+        size = strcspn(words, ",");
+        if (size == strlen(word) && memcmp(words, word, size) == 0)
+            return true;
+    }
+    return false;
+}
+
 static bool lines_are_wanted(const struct cron_request *r)
 {
-    bool is_adoptable = false;
-    for (size_t i = 0; i < ITEM_COUNT(r->lines, struct line); i++)
-        is_adoptable = is_adoptable || ITEMS(r->lines, struct line)[i].status <= LINE_STOOD_DOWN;
-    return r->lines.size > 0 && (!r->has_adoptable || is_adoptable == r->is_adoptable);
+    bool is_adoptable = false, has_reason = r->reasons[0] == '\0';
+    for (size_t i = 0; i < ITEM_COUNT(r->lines, struct line); i++) {
+        const struct line *line = &ITEMS(r->lines, struct line)[i];
+        is_adoptable = is_adoptable || line->status <= LINE_STOOD_DOWN;
+        has_reason = has_reason || is_listed(r->reasons, line->reason);
+    }
+    return r->lines.size > 0 && has_reason && (!r->has_adoptable || is_adoptable == r->is_adoptable);
 }
 
 static enum status write_page(struct cron_request *r, const struct map *common)
@@ -187,6 +200,6 @@ static enum status read_list(struct cron_request *r)
 }
 
 const struct cron_route cron_list = {
-    .query = (const char *const[]){"host", "user", "kind", "search", "adoptable", "limit", "cursor", NULL},
+    .query = (const char *const[]){"host", "user", "kind", "search", "adoptable", "reason", "limit", "cursor", NULL},
     .cursor = 'C',
     .read = read_list};

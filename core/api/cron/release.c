@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "job/links.h"
 #include "job/lookup.h"
 #include "state/rows/members.h"
 
@@ -41,6 +42,23 @@ static enum status add_named(struct cron_request *r, const char *name)
     return status;
 }
 
+/* `is_all`: the job loses its last host. Then it stays only for the jobs that depend on it. */
+static enum status write_afterwards(struct cron_request *r, const struct id *job, bool is_all)
+{
+    struct job_row row = {.enabled = true};
+    struct buffer names;
+    buffer_init(&names, CRON_ENTRY_SIZE_MAX);
+    enum status status = state_get_job(r->view, job, &row, r->err);
+    if (status == STATUS_OK && is_all)
+        status = depends_name_children(r->view, row.serial, &names, r->err);
+    json_member_bool(&r->w, "deleted", status != STATUS_OK || (is_all && names.size == 0));
+    json_member_bool(&r->w, "enabled", row.enabled);
+    if (names.size > 0)
+        json_member_string(&r->w, "dependents", names.data);
+    buffer_deinit(&names);
+    return or_none(status);
+}
+
 static enum status plan_job(struct cron_request *r, const struct id *job)
 {
     char id[ID_TEXT_SIZE], name[JOB_NAME_TEXT_SIZE] = "";
@@ -63,10 +81,10 @@ static enum status plan_job(struct cron_request *r, const struct id *job)
     json_member_string(&r->w, "id", id);
     json_member_string(&r->w, "name", name);
     if (r->route == &cron_release)
-        json_member_bool(&r->w, "deleted", is_all || !exists);
+        status = write_afterwards(r, job, is_all);
     cron_write_groups(r, SIZE_MAX);
     json_object_end(&r->w);
-    return STATUS_OK;
+    return status;
 }
 
 static int by_id(const void *a, const void *b)

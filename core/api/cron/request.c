@@ -128,6 +128,8 @@ static enum status read_query(struct cron_request *r, const struct http_request 
     if (status == STATUS_OK)
         status = query_text(request, "search", r->search, sizeof r->search, err);
     if (status == STATUS_OK)
+        status = query_text(request, "reason", r->reasons, sizeof r->reasons, err);
+    if (status == STATUS_OK)
         r->has_adoptable = query_bool(request, "adoptable", &r->is_adoptable, &status, err);
     if (status == STATUS_OK)
         (void)query_bool(request, "dry_run", &r->is_dry, &status, err);

@@ -158,6 +158,10 @@ static void say_of_hosts(struct explaining *e, const struct found_run *run, stru
     if (reason_parse(verdict->reason) == REASON_NO_HOST && rollout.is_all &&
         e->context.timetable.spec.rules.hosts_for.size > 0)
         verdict_say(verdict, "Only hosts that are for the scope in placement.for match.");
+    if (reason_parse(verdict->reason) == REASON_NO_HOST && e->context.timetable.spec.rules.cron_entry.size > 0)
+        verdict_say(verdict, "The job runs only where its line is adopted; see `chronosctl job hosts`.");
+    if (!e->context.timetable.spec.enabled)
+        verdict_say(verdict, "The job is disabled now.");
 }
 
 /* `is_slot`: the job, or one above it, was due at that instant or has a run for it. */

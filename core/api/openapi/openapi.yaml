@@ -621,6 +621,7 @@ routes:
       kind: crontab|timer|anacron|script
       search: text - part of the command
       adoptable: boolean - on some host
+      reason: text - on some host; several with commas
     "200": CronEntryPage
   GET /api/v1/cron/entries/{entry}:
     id: getCronEntry
@@ -1402,7 +1403,7 @@ types:
     next_cursor: text or null
   CronHosts:
     status: adoptable|blocked|adopting|adopted|releasing|failed|stood_down - adopt takes the first and the last two
-    reason: text or null - a word, such as timer, package or host_away
+    reason: text or null - a word, such as timer, package, edited or host_away
     detail: text or null
     remedy: text or null
     path: text or null
@@ -1414,6 +1415,8 @@ types:
     name: text
     error?: text - why it was not created
     deleted?: boolean - the release deletes it
+    enabled?: boolean - in a release
+    dependents?: text - jobs that keep it from being deleted, and will not run
     groups?: list of CronHosts
   CronTwin:
     from: text - id of a similar entry that more hosts have

@@ -1,5 +1,6 @@
 #include "api/request/host_rights.h"
 
+#include "job/autonomous.h"
 #include "job/hosts.h"
 
 enum status host_rights_check(const struct caller *caller, const cJSON *job, struct error *err)
@@ -11,6 +12,9 @@ enum status host_rights_check(const struct caller *caller, const cJSON *job, str
     bool fits = true;
     if (caller->role == ROLE_ADMINISTRATOR || !job_has_hosts(job))
         return STATUS_OK;
+    if (job_has_cron_entry(job) && tags == NULL)
+        return error_set_field(err, STATUS_FORBIDDEN, "/cron_entry",
+                               "only an administrator may write or change a job that is adopted from cron");
     cJSON_ArrayForEach(tag, tags)
         fits = fits && cJSON_IsString(tag) && scope_add_tag(&wanted, tag->string, tag->valuestring);
     if (fits && scope_is_all(&wanted))

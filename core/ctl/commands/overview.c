@@ -93,6 +93,20 @@ static int read_starts(struct invocation *invocation, double *ret, char *message
     return code;
 }
 
+static const cJSON *copy_counts_of(const cJSON *attention)
+{
+    return cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(attention, "counts"), "copies");
+}
+
+/* The node reads the whole inventory for it, which is too much for each turn of `top`. */
+static void read_lines(struct invocation *invocation, struct overview *overview)
+{
+    char ignored[OVERVIEW_MESSAGE_SIZE]; /* only administrators may read the inventory */
+    if (copy_counts_of(overview->attention) != NULL && invocation->format == FORMAT_TABLE)
+        (void)get_quietly(invocation, "/api/v1/cron/entries?reason=edited,comment&limit=100", &overview->lines,
+                          ignored);
+}
+
 int overview_read(struct invocation *invocation, int64_t limit, struct overview *ret, char *message)
 {
     char path[64];
@@ -105,6 +119,8 @@ int overview_read(struct invocation *invocation, int64_t limit, struct overview 
         code = read_late(invocation, &ret->late, message);
     if (code == EXIT_CODE_OK)
         code = read_starts(invocation, &ret->starts_per_second, message);
+    if (code == EXIT_CODE_OK && message == NULL)
+        read_lines(invocation, ret);
     if (code != EXIT_CODE_OK)
         overview_deinit(ret);
     return code;
@@ -114,6 +130,7 @@ void overview_deinit(struct overview *overview)
 {
     cJSON_Delete(overview->cluster);
     cJSON_Delete(overview->attention);
+    cJSON_Delete(overview->lines);
     *overview = (struct overview){.cluster = NULL};
 }
 
@@ -210,16 +227,38 @@ static void append_hosts(const struct invocation *invocation, const cJSON *atten
 
 static void append_copies(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
-    const cJSON *counts =
-        cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(attention, "counts"), "copies");
+    const cJSON *counts = copy_counts_of(attention), *stages = cJSON_GetObjectItemCaseSensitive(counts, "stages");
     struct buffer text;
     if (counts == NULL)
         return;
     buffer_init(&text, LINE_MAX);
     copies_append_counts(counts, &text);
-    if (copies_need_attention(counts))
+    if (copies_need_attention(counts) || member_int(stages, "stood_down", 0) > 0)
         buffer_append_string(&text, "; see chronosctl host jobs");
+    if (member_int(stages, "stood_down", 0) > 0)
+        buffer_append_string(&text, ". Cron runs the lines that stood down");
+    if (member_int(stages, "unknown", 0) > 0)
+        buffer_append_string(&text, ". The hosts still run the unknown jobs");
     append_line(invocation, out, "Copies:", copies_need_attention(counts) ? CELL_BAD : CELL_PLAIN, &text);
+    buffer_deinit(&text);
+}
+
+static void append_lines(const struct invocation *invocation, const cJSON *page, const char *reason, const char *what,
+                         struct buffer *out)
+{
+    const cJSON *entry, *group;
+    struct buffer text;
+    int64_t count = 0;
+    cJSON_ArrayForEach(entry, cJSON_GetObjectItemCaseSensitive(page, "entries"))
+        cJSON_ArrayForEach(group, cJSON_GetObjectItemCaseSensitive(entry, "groups"))
+            count += member_is(group, "reason", reason) ? member_int(group, "count", 0) : 0;
+    if (count == 0)
+        return;
+    buffer_init(&text, LINE_MAX);
+    buffer_appendf(&text, "%s%" PRId64 " marked %s %s; see chronosctl cron list --reason %s",
+                   member_string(page, "next_cursor") != NULL ? "at least " : "", count, count == 1 ? "line" : "lines",
+                   what, reason);
+    append_line(invocation, out, "Cron:", CELL_BUSY, &text);
     buffer_deinit(&text);
 }
 
@@ -333,6 +372,8 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     append_cluster(invocation, overview->cluster, out);
     append_hosts(invocation, overview->attention, out);
     append_copies(invocation, overview->attention, out);
+    append_lines(invocation, overview->lines, "edited", "edited by hand, which the jobs ignore", out);
+    append_lines(invocation, overview->lines, "comment", "that neither cron nor a job runs", out);
     append_paused_rollouts(invocation, overview->attention, out);
     append_counts(invocation, overview, out);
     if (cJSON_GetArraySize(items) == 0)

@@ -6,6 +6,7 @@
 
 struct overview {
     cJSON *cluster, *attention; /* answers of the server */
+    cJSON *lines;               /* likewise: entries whose marked line is not what runs; NULL: not known */
     int64_t late;               /* runs that wait for longer than LATE_MS */
     double starts_per_second;   /* below 0: unknown */
 };

@@ -71,7 +71,7 @@ static void add_line_cells(struct table *table, const cJSON *entry, const cJSON 
     table_cell(table, CELL_PLAIN, member_string(entry, "user"));
     table_cell(table, CELL_PLAIN, member_string(entry, "schedule"));
     cron_place_cell(table, group);
-    table_cell(table, CELL_PLAIN, member_string(entry, "command"));
+    cron_command_cell(table, entry);
 }
 
 static void show_ordered(struct invocation *invocation, const cJSON *plan, const struct tally *tally)
@@ -153,6 +153,7 @@ static void show_preview(struct invocation *invocation, const cJSON *plan, const
     if (tally->adopted > 0)
         cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s adopted already.", tally->adopted,
                  cron_plural(tally->adopted, "line is", "lines are"));
+    cron_say_edits(invocation, cJSON_GetObjectItemCaseSensitive(plan, "entries"));
     if (tally->adopting > 0)
         cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s from an earlier order.", tally->adopting,
                  cron_plural(tally->adopting, "line waits for its host", "lines wait for their hosts"));
@@ -162,6 +163,9 @@ static void show_preview(struct invocation *invocation, const cJSON *plan, const
         cron_say(invocation, CELL_PLAIN,
                  "Each line becomes a comment, and its host runs the job, also without the cluster. "
                  "chronosctl cron release undoes it.");
+    if (tally->lines > 0)
+        cron_say(invocation, CELL_PLAIN,
+                 "All who may read jobs will see these commands, with any password that is not masked.");
     else if (tally->adopted + tally->adopting == 0)
         cron_say(invocation, CELL_PLAIN, "There is nothing to adopt.");
 }

@@ -37,7 +37,8 @@ void cron_say(struct invocation *invocation, enum cell_style style, const char *
 /* Prints the table after two blanks, and frees it. */
 void cron_print_indented(struct invocation *invocation, struct table *table);
 void cron_table_init(struct invocation *invocation, struct table *table, const char *const *headers);
-void cron_place_cell(struct table *table, const cJSON *object); /* "path:line" */
+void cron_place_cell(struct table *table, const cJSON *object);  /* "path:line" */
+void cron_command_cell(struct table *table, const cJSON *entry); /* with the input */
 
 /* Names of hosts, each once. They are borrowed from an answer. */
 struct host_set {
@@ -68,6 +69,13 @@ int cron_post(struct invocation *invocation, const char *path, const cJSON *body
 int cron_map_by_id(const cJSON *answer, const char *list, struct map *out);
 const cJSON *cron_with_id_of(const struct map *by_id, const cJSON *item); /* NULL: there is none */
 int cron_confirm(struct invocation *invocation, const char *question);    /* prints the preview first */
+
+/* --- remarks.c --- */
+
+bool cron_group_is_edited(const cJSON *group); /* its line or its job */
+/* These append lines to standard output: what the jobs of edited entries run; lines that run beside an adopted one. */
+void cron_say_edits(struct invocation *invocation, const cJSON *entries);
+void cron_say_doubles(struct invocation *invocation, const cJSON *entries);
 
 /* --- notes.c --- */
 

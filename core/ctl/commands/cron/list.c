@@ -13,10 +13,11 @@ enum { TWINS_SHOWN_MAX = 10, TWIN_HOSTS_WIDTH = 40 };
 
 /* --- list --- */
 
-/* For a blocked group, the reason says more than the status. */
+/* For a blocked or edited group, the reason says more than the status. */
 static const char *word_of(const cJSON *group)
 {
-    return text_of_member(group, member_is(group, "status", "blocked") ? "reason" : "status");
+    return text_of_member(group,
+                          member_is(group, "status", "blocked") || cron_group_is_edited(group) ? "reason" : "status");
 }
 
 static int64_t count_word(const cJSON *from, const cJSON *end, const char *word)
@@ -37,7 +38,8 @@ static void status_cell(struct table *table, const cJSON *entry)
     cJSON_ArrayForEach(group, groups) {
         const char *word = word_of(group);
         const int64_t count = count_word(group, NULL, word);
-        const enum cell_style own = cron_status_style(text_of_member(group, "status"));
+        const enum cell_style own =
+            member_is(group, "reason", "edited") ? CELL_BAD : cron_status_style(text_of_member(group, "status"));
         if (count_word(groups->child, group, word) > 0)
             continue;
         style = text.size == 0 || own == CELL_BAD ? own : style == CELL_BAD ? CELL_BAD : CELL_PLAIN;
@@ -76,7 +78,7 @@ static void add_entry_row(struct invocation *invocation, struct table *table, co
         table_cell(table, CELL_PLAIN, member_string(entry, "timezone"));
         cron_place_cell(table, cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(entry, "groups"), 0));
     }
-    table_cell(table, CELL_PLAIN, member_string(entry, "command"));
+    cron_command_cell(table, entry);
 }
 
 static void say_twin(struct invocation *invocation, const cJSON *entry, const cJSON *twin)
@@ -139,6 +141,8 @@ static int entry_table(struct invocation *invocation, const cJSON *entries)
         add_entry_row(invocation, &table, entry, has_jobs);
     int code = invocation_table(invocation, &table);
     say_twins(invocation, entries);
+    cron_say_edits(invocation, entries);
+    cron_say_doubles(invocation, entries);
     if (code == EXIT_CODE_OK)
         code = invocation_print(invocation);
     if (entries->child == NULL && invocation->out_is_terminal)
@@ -148,7 +152,7 @@ static int entry_table(struct invocation *invocation, const cJSON *entries)
 
 static int run_cron_list(struct invocation *invocation)
 {
-    static const char *const filters[] = {"user", "kind", "search"};
+    static const char *const filters[] = {"user", "kind", "search", "reason"};
     const struct arguments *arguments = &invocation->arguments;
     struct buffer path;
     cJSON *answer = NULL;
@@ -265,6 +269,7 @@ static const struct flag cron_list_flags[] = {
     CRON_FILTER_FLAGS,
     {"kind", 0, FLAG_TEXT, "KIND", "only entries of this kind: crontab, timer, anacron or script"},
     {"adoptable", 0, FLAG_SWITCH, NULL, "only entries that some host can adopt"},
+    {"reason", 0, FLAG_TEXT, "REASONS", "only entries with one of these reasons on some host, such as edited,comment"},
     {"notes", 0, FLAG_SWITCH, NULL, "list the files that were not read, and the hosts without an inventory"},
     {"limit", 0, FLAG_NUMBER, "N", "show at most N entries (default: all)"},
     WIDE_FLAG,

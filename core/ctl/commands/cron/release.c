@@ -22,6 +22,18 @@ static int64_t count_lines(const cJSON *plan)
     return lines;
 }
 
+static void warn_of(struct invocation *invocation, const cJSON *job)
+{
+    const char *name = text_of_member(job, "name"), *dependents = member_string(job, "dependents");
+    if (dependents != NULL)
+        cron_say(invocation, CELL_BUSY,
+                 "These jobs depend on %s and will stop: %s. It counts as missed until you take it out of their "
+                 "depends_on and delete it.",
+                 name, dependents);
+    if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(job, "enabled")))
+        cron_say(invocation, CELL_BUSY, "%s is disabled, but cron will run its line again.", name);
+}
+
 static void show_preview(struct invocation *invocation, const cJSON *plan)
 {
     static const char *const columns[] = {"JOB", "HOSTS", "AFTERWARDS", NULL};
@@ -35,11 +47,15 @@ static void show_preview(struct invocation *invocation, const cJSON *plan)
         table_cell(&table, CELL_PLAIN, member_string(job, "name"));
         cron_hosts_cell(&table, job, NULL);
         table_cell(&table, CELL_PLAIN,
-                   member_true(job, "deleted") ? "the job is deleted" : "the job stays on its other hosts");
+                   member_true(job, "deleted")              ? "the job is deleted"
+                   : cJSON_HasObjectItem(job, "dependents") ? "the job stays, without hosts"
+                                                            : "the job stays on its other hosts");
     }
     cron_print_indented(invocation, &table);
     buffer_append_char(&invocation->out, '\n');
     cron_say(invocation, CELL_PLAIN, "Cron runs each line as it was written, without later changes of the job.");
+    FOR_EACH_IN(job, plan, "jobs")
+        warn_of(invocation, job);
 }
 
 static int order(struct invocation *invocation, const cJSON *body, const cJSON *preview)

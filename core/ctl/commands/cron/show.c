@@ -86,6 +86,16 @@ void cron_place_cell(struct table *table, const cJSON *object)
         table_cell(table, CELL_PLAIN, member_string(object, "path"));
 }
 
+void cron_command_cell(struct table *table, const cJSON *entry)
+{
+    const char *input = text_of_member(entry, "input");
+    if (input[0] == '\0')
+        table_cell(table, CELL_PLAIN, member_string(entry, "command"));
+    else
+        table_cellf(table, CELL_PLAIN, "%s [input after %%: %.*s]", text_of_member(entry, "command"),
+                    (int)strcspn(input, "\n"), input);
+}
+
 /* --- hosts --- */
 
 void host_set_init(struct host_set *set)

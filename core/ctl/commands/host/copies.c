@@ -46,7 +46,7 @@ void copies_append_handover(const cJSON *handover, struct buffer *out)
 
 bool copies_need_attention(const cJSON *counts)
 {
-    static const char *const stages[] = {"stood_down", "failed", "unknown", "newer"};
+    static const char *const stages[] = {"failed", "unknown", "newer"};
     for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
         if (member_int(cJSON_GetObjectItemCaseSensitive(counts, "stages"), stages[i], 0) > 0)
             return true;
@@ -68,6 +68,34 @@ static void warn_of_hosts(const cJSON *copies, const char *job)
         complain(job, "warning: absent hosts go on running the job until they are back: %s", text.data);
     buffer_deinit(&text);
     cJSON_Delete(names);
+}
+
+void copies_warn_of_lines(const cJSON *job, bool is_deleted)
+{
+    const int64_t hosts = member_int(cJSON_GetObjectItemCaseSensitive(job, "copies"), "all", 0);
+    if (member_string(job, "cron_entry") == NULL || hosts == 0)
+        return;
+    complain(member_string(job, "name"),
+             "warning: its line %s back to cron on %" PRId64 " %s, and cron runs it again; %s",
+             is_deleted ? "goes" : "would go", hosts, hosts == 1 ? "host" : "hosts",
+             is_deleted ? "to stop it, remove the line, or adopt it again and use job disable"
+                        : "job disable or job delete --keep-cron-line stops it");
+}
+
+cJSON *copies_peek_at_job(struct invocation *invocation, const char *reference)
+{
+    struct buffer path;
+    struct response response;
+    struct error ignored; /* the next request reports it */
+    cJSON *job = NULL;
+    api_path(&path, "jobs", reference, NULL);
+    if (client_call(invocation->client, &(struct request){.method = "GET", .path = path.data}, &response, &ignored) ==
+        STATUS_OK) {
+        job = cJSON_ParseWithLength(response.body.data, response.body.size);
+        response_deinit(&response);
+    }
+    buffer_deinit(&path);
+    return job;
 }
 
 void copies_warn_of_deleted(struct invocation *invocation, const cJSON *jobs)

@@ -12,6 +12,10 @@ void copies_append_handover(const cJSON *handover, struct buffer *out);
 /* Whether a person should look at copies with these counts. */
 bool copies_need_attention(const cJSON *counts);
 
+/* Warns that the deletion of an adopted job starts its line under cron. Accepts any job, and NULL. */
+void copies_warn_of_lines(const cJSON *job, bool is_deleted);
+/* The job for a warning; free it with cJSON_Delete. NULL: there is no answer. Reports no error. */
+cJSON *copies_peek_at_job(struct invocation *invocation, const char *reference);
 /* Warns of absent hosts that still run these deleted jobs. `jobs`: an array of names or ids. Reports no error. */
 void copies_warn_of_deleted(struct invocation *invocation, const cJSON *jobs);
 /* Ends the wait of a job for its old hosts. *ret is the answer; free it with cJSON_Delete. */

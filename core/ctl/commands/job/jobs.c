@@ -469,10 +469,15 @@ static int delete_job(struct invocation *invocation, const char *text)
     api_path(&path, "jobs", reference, NULL);
     if (arguments_switch(&invocation->arguments, "cancel", false))
         query_append(&path, "cancel", "true");
-    if (arguments_switch(&invocation->arguments, "keep-cron-line", false))
+    const bool keeps_line = arguments_switch(&invocation->arguments, "keep-cron-line", false);
+    if (keeps_line)
         query_append(&path, "keep_cron_line", "true");
+    cJSON *job = keeps_line ? NULL : copies_peek_at_job(invocation, reference);
     code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
     buffer_deinit(&path);
+    if (code == EXIT_CODE_OK)
+        copies_warn_of_lines(job, true);
+    cJSON_Delete(job);
     if (code != EXIT_CODE_OK)
         return code;
     response_deinit(&response);

@@ -70,6 +70,19 @@ static void keep_pruned(const struct arguments *arguments, const struct manifest
     }
 }
 
+/* The list has no such fields, because an older server refuses them. */
+static void add_adoption(struct invocation *invocation, cJSON *row)
+{
+    static const char *const names[] = {"cron_entry", "copies"};
+    cJSON *job = copies_peek_at_job(invocation, member_string(row, "id"));
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        cJSON *member = cJSON_DetachItemFromObjectCaseSensitive(job, names[i]);
+        if (!cJSON_AddItemToObject(row, names[i], member))
+            cJSON_Delete(member);
+    }
+    cJSON_Delete(job);
+}
+
 static int list_pruned(struct invocation *invocation, const struct manifest *manifest, cJSON **ret)
 {
     struct buffer path;
@@ -85,6 +98,8 @@ static int list_pruned(struct invocation *invocation, const struct manifest *man
     *ret = cJSON_DetachItemFromObjectCaseSensitive(answer, "jobs");
     cJSON_Delete(answer);
     keep_pruned(&invocation->arguments, manifest, *ret);
+    for (cJSON *row = (*ret)->child; row != NULL; row = row->next)
+        add_adoption(invocation, row);
     return EXIT_CODE_OK;
 }
 
@@ -112,8 +127,10 @@ static int ask(const struct invocation *invocation, const cJSON *jobs)
 {
     const cJSON *job;
     int count = cJSON_GetArraySize(jobs);
-    cJSON_ArrayForEach(job, jobs)
+    cJSON_ArrayForEach(job, jobs) {
         complain(NULL, "job \"%s\" is in no file and would be deleted", member_string(job, "name"));
+        copies_warn_of_lines(job, false);
+    }
     if (isatty(STDIN_FILENO) != 1)
         return complain_usage("nothing was changed: without a terminal to ask on, --yes deletes %s",
                               count == 1 ? "this job" : "these jobs");
@@ -172,6 +189,7 @@ static int delete_one(struct invocation *invocation, const cJSON *job, bool last
         code = problem_report(&invocation->arguments, prefix, client_server(invocation->client), &response);
     } else if (!*ret_again) { /* 404: the response to an earlier attempt was lost, or somebody else was faster */
         show_job(invocation, job, "deleted");
+        copies_warn_of_lines(job, true);
     }
     response_deinit(&response);
     return code;
@@ -213,8 +231,10 @@ int prune_delete(struct invocation *invocation, const cJSON *jobs)
 {
     const cJSON *job;
     if (arguments_switch(&invocation->arguments, "dry-run", false)) {
-        cJSON_ArrayForEach(job, jobs)
+        cJSON_ArrayForEach(job, jobs) {
             show_job(invocation, job, "would be deleted");
+            copies_warn_of_lines(job, false);
+        }
         return EXIT_CODE_OK;
     }
     cJSON *rest = cJSON_Duplicate(jobs, true);

@@ -1,0 +1,97 @@
+/* Remarks below a list of entries, where the hosts do something else than a row suggests. */
+#include "ctl/commands/cron/cron.h"
+
+#include <string.h>
+
+#include "ctl/terminal/show.h"
+
+enum { EDITS_SHOWN_MAX = 10, HOSTS_WIDTH = 40, NEIGHBOURS_MAX = 16 };
+
+bool cron_group_is_edited(const cJSON *group)
+{
+    return member_is(group, "reason", "edited") || member_is(group, "reason", "job_edited");
+}
+
+static void say_edit(struct invocation *invocation, const cJSON *entry, const cJSON *group)
+{
+    const bool is_by_hand = member_is(group, "reason", "edited");
+    char id[CRON_SHORT_ID_SIZE];
+    struct host_set hosts;
+    struct buffer names;
+    host_set_init(&hosts);
+    buffer_init(&names, OUT_BYTES_MAX);
+    host_set_add_group(&hosts, group);
+    host_set_append(&hosts, member_int(group, "count", 0), HOSTS_WIDTH, &names);
+    cron_say(invocation, is_by_hand ? CELL_BAD : CELL_PLAIN, "%s on %s: the %s was edited; %s",
+             cron_short_id(text_of_member(entry, "id"), id), names.size > 0 ? names.data : "",
+             is_by_hand ? "crontab" : "job", text_of_member(group, "detail"));
+    if (is_by_hand)
+        cron_say(invocation, CELL_PLAIN, "  Remedy: %s.", text_of_member(group, "remedy"));
+    buffer_deinit(&names);
+    host_set_deinit(&hosts);
+}
+
+void cron_say_edits(struct invocation *invocation, const cJSON *entries)
+{
+    const cJSON *entry, *group;
+    int count = 0;
+    cJSON_ArrayForEach(entry, entries)
+        FOR_EACH_IN(group, entry, "groups") {
+            if (!cron_group_is_edited(group))
+                continue;
+            if (count++ < EDITS_SHOWN_MAX || arguments_has(&invocation->arguments, "wide"))
+                say_edit(invocation, entry, group);
+            else if (count == EDITS_SHOWN_MAX + 1)
+                cron_say(invocation, CELL_BUSY, "--wide explains the other edits");
+        }
+}
+
+/* --- lines that run twice --- */
+
+static bool have_same(const cJSON *a, const cJSON *b, const char *name)
+{
+    return cJSON_Compare(cJSON_GetObjectItemCaseSensitive(a, name), cJSON_GetObjectItemCaseSensitive(b, name), true);
+}
+
+/* A host that has adopted the first entry, and whose cron runs the second. NULL: none. */
+static const char *find_host(const cJSON *adopted, const cJSON *live)
+{
+    const cJSON *group, *name;
+    const char *found = NULL;
+    struct host_set hosts;
+    host_set_init(&hosts);
+    FOR_EACH_IN(group, adopted, "groups")
+        if (member_is(group, "status", "adopted"))
+            host_set_add_group(&hosts, group);
+    FOR_EACH_IN(group, live, "groups")
+        FOR_EACH_IN(name, group, "hosts")
+            if (found == NULL && member_is(group, "status", "adoptable") && cJSON_IsString(name) &&
+                map_get(&hosts.known, name->valuestring, strlen(name->valuestring)) != NULL)
+                found = name->valuestring;
+    host_set_deinit(&hosts);
+    return found;
+}
+
+static void say_double(struct invocation *invocation, const cJSON *adopted, const cJSON *live)
+{
+    char own[CRON_SHORT_ID_SIZE], other[CRON_SHORT_ID_SIZE];
+    const char *host = find_host(adopted, live);
+    if (host != NULL)
+        cron_say(invocation, CELL_BAD, "%s on %s: cron runs it beside the adopted %s, so the command runs twice",
+                 cron_short_id(text_of_member(live, "id"), own), host,
+                 cron_short_id(text_of_member(adopted, "id"), other));
+}
+
+/* The list is in the order of the commands. */
+void cron_say_doubles(struct invocation *invocation, const cJSON *entries)
+{
+    const cJSON *a;
+    cJSON_ArrayForEach(a, entries) {
+        const cJSON *b = a->next;
+        for (int i = 0; i < NEIGHBOURS_MAX && b != NULL && have_same(a, b, "command"); i++, b = b->next)
+            if (have_same(a, b, "user") && have_same(a, b, "input") && have_same(a, b, "next")) {
+                say_double(invocation, a, b);
+                say_double(invocation, b, a);
+            }
+    }
+}
