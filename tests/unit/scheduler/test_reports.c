@@ -110,7 +110,7 @@ static void a_line_that_runs_nowhere_fails_and_one_that_cron_has_back_does_not(v
         pass_to(&s, number);
         succeed(&s, 2, 2, number);
         if (number == 1)
-            scene_pass(&s, REPORT_SLACK_MS);
+            scene_pass(&s, 3 * SECOND);
         else
             assert_int_equal(tell(&s, skip), STATUS_OK);
         assert_member(s.w, &run, "error", "1 of 2 hosts failed: web-1: the line is gone");

@@ -111,7 +111,8 @@ static void fail_for_copy(const struct rollout *r, struct host_run *run, const s
 /* An agent that has failed to take an edit still runs the version before, so it gets a moment to report. */
 static enum status limit_wait(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
-    const int64_t until_ms = r->row.begun_ms + r->plan.rules.spread_ms + r->plan.rules.jitter_ms + REPORT_SLACK_MS;
+    enum { MOMENT_MS = 3000 };
+    const int64_t until_ms = r->row.begun_ms + r->plan.rules.spread_ms + r->plan.rules.jitter_ms + MOMENT_MS;
     struct copy_row copy;
     if (run->phase != HOST_AWAITED || host == NULL || !host->is_up)
         return STATUS_OK;
