@@ -129,6 +129,19 @@ static void a_line_that_runs_nowhere_fails_and_one_that_cron_has_back_does_not(v
     assert_true(s.recovered == 1 && s.other == 0);
 }
 
+static void a_due_time_during_the_adoption_is_not_missed(void **state)
+{
+    struct job_spec spec = hourly_job("*", true);
+    struct buffer command = command_buffer();
+    spec.rules.cron_entry = TEXTS("entry");
+    struct scene s = scene_begin(*state, spec);
+    copy_adopt_encode(&(struct copy_adoption){s.job, 1, {.path = "/etc/crontab", .digest = {9}}}, 1, &command);
+    assert_int_equal(world_apply(s.w, &command).status, STATUS_OK);
+    pass_to(&s, 1);
+    assert_int_equal(troubles_of(s.w, s.serial), 0);
+    assert_round(&s, 1, RUN_SKIPPED, "handover");
+}
+
 static void a_cancel_reaches_the_hosts_that_run(void **state)
 {
     struct scene s = scene_begin(*state, hourly_job("*", true));
@@ -303,6 +316,7 @@ int main(void)
         CASE(a_host_without_a_report_has_missed_the_run_until_it_reports),
         CASE(a_silent_host_that_is_up_is_missed_after_an_hour),
         CASE(a_line_that_runs_nowhere_fails_and_one_that_cron_has_back_does_not),
+        CASE(a_due_time_during_the_adoption_is_not_missed),
         CASE(a_cancel_reaches_the_hosts_that_run),
         CASE(a_boot_and_an_outdated_schedule_concern_only_their_host),
         CASE(impossible_reports_change_nothing),

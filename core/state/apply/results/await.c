@@ -127,6 +127,18 @@ static enum status limit_wait(struct rollout *r, struct host_run *run, const str
     return STATUS_OK;
 }
 
+/* Cron runs a line until its host has adopted it, so a round that finds no other host is not missed. */
+static enum status note_adoption(struct rollout *r, const struct host_run *run)
+{
+    struct copy_row copy;
+    if (r->plan.rules.cron_entry.size == 0 || r->row.skipped_for != REASON_NONE)
+        return STATUS_OK;
+    const enum status status = state_get_copy(&r->view, &r->plan.id, run->host, &copy, r->a->err);
+    if (!status && copy.stage == COPY_PENDING)
+        r->row.skipped_for = REASON_HANDOVER;
+    return or_absent(status);
+}
+
 /* A host whose cron has the line back stays in the round, which then says why the agent has not run it. */
 static enum status leave_out(struct rollout *r, struct host_run *run, enum awaiting *ret)
 {
@@ -137,7 +149,7 @@ static enum status leave_out(struct rollout *r, struct host_run *run, enum await
         host_run_end(r, run, RUN_SKIPPED, REASON_HANDOVER);
     else
         end_unanswered(r, run, RUN_SKIPPED, REASON_STOOD_DOWN);
-    return or_absent(status);
+    return status == STATUS_NOT_FOUND ? note_adoption(r, run) : status;
 }
 
 /* --- who decides --- */
