@@ -124,19 +124,22 @@ extern const struct cron_route cron_list, cron_get, cron_notes, cron_jobs, cron_
 /* Functions with a status put their error into r->err. After out of memory they go on with less, and the request
  * fails at its end. */
 
-/* --- request.c --- */
-
-void cron_read(struct operation *operation);
-void cron_answer(struct operation *operation);
-uint32_t cron_keep_text(struct buffer *texts, const char *text); /* its offset; 0 stands for "" */
-const char *cron_text_at(const struct buffer *texts, uint32_t offset);
 static inline enum status or_none(enum status status)
 {
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* --- work.c --- */
+
+void cron_work_init(struct cron_request *r);
+void cron_work_free(void *request);
+/* For scan_for: writes the answer, and collects the orders. */
+must_use enum status cron_work_read(void *request, struct state_view *view, struct buffer *unused, struct error *err);
+
 /* --- lines.c --- */
 
+uint32_t cron_keep_text(struct buffer *texts, const char *text); /* its offset; 0 stands for "" */
+const char *cron_text_at(const struct buffer *texts, uint32_t offset);
 must_use enum status cron_load_hosts(struct cron_request *r);     /* NOT_FOUND: a pattern of a body matches no host */
 must_use enum status cron_lines_of_entry(struct cron_request *r); /* also sets the two jobs */
 /* *ret_is_all: the job has no further copies. */
@@ -179,6 +182,9 @@ must_use enum status cron_list_entries(struct cron_request *r);
 
 /* Adds orders for the present lines whose status is at most `last`. */
 void cron_add_orders(struct cron_request *r, struct cron_order order, enum line_status last);
+/* Reads the state, gives the orders if there are any, and answers. */
+void cron_read(struct operation *operation);
+void cron_answer(struct operation *operation);
 void cron_give_orders(struct operation *operation);
 void cron_on_ordered(struct operation *operation, const struct outcome *outcome);
 

@@ -4,7 +4,9 @@
 
 #include <string.h>
 
+#include "api/request/answer.h"
 #include "api/request/consistent_read.h"
+#include "api/request/scan.h"
 
 void cron_add_orders(struct cron_request *r, struct cron_order order, enum line_status last)
 {
@@ -170,4 +172,27 @@ void cron_give_orders(struct operation *operation)
         create_job(operation, cron_text_at(&r->order_texts, order->document));
     else
         propose(operation, order);
+}
+
+void cron_answer(struct operation *operation)
+{
+    struct cron_request *r = operation->data;
+    answer_json(operation->api, operation->token, 200, &r->out, NULL);
+    operation_end(operation);
+}
+
+static void on_read(struct operation *operation, enum status status, const struct error *err)
+{
+    const struct cron_request *r = operation->data;
+    if (status != STATUS_OK)
+        operation_refuse(operation, err);
+    else if (r->orders.size == 0 || r->has_ordered)
+        cron_answer(operation);
+    else
+        cron_give_orders(operation);
+}
+
+void cron_read(struct operation *operation)
+{
+    scan_for(operation, cron_work_read, on_read);
 }

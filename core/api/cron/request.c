@@ -1,7 +1,6 @@
-/* Reads the requests about the inventory, and takes them through their steps. */
+/* The routes of the inventory: reads their queries and bodies. */
 #include "api/cron/cron_internal.h"
 
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,101 +8,12 @@
 #include "api/request/consistent_read.h"
 #include "api/request/query.h"
 #include "api/request/route.h"
-#include "api/request/scan.h"
 #include "job/document.h"
 #include "job/read_member.h"
 #include "state/hosts/match.h"
 #include "state/rows/members.h"
 
 enum { QUERY_HOSTS_SIZE = 4200 };
-
-#define AT(member) offsetof(struct cron_request, member)
-static const uint16_t buffers[] = {AT(patterns),    AT(names),        AT(hosts),  AT(host_names), AT(lines),
-                                   AT(line_texts),  AT(entry_bytes),  AT(listed), AT(orders),     AT(order_lines),
-                                   AT(order_texts), AT(refused_jobs), AT(out)};
-enum { BUFFER_COUNT = sizeof buffers / sizeof *buffers };
-
-static struct buffer *buffer_at(struct cron_request *r, size_t index)
-{
-    return (struct buffer *)(void *)((char *)r + buffers[index]);
-}
-
-uint32_t cron_keep_text(struct buffer *texts, const char *text)
-{
-    if (texts->size == 0)
-        buffer_append_char(texts, '\0');
-    const size_t offset = texts->size;
-    buffer_append(texts, text, strlen(text) + 1);
-    return texts->failed == STATUS_OK ? (uint32_t)offset : 0;
-}
-
-const char *cron_text_at(const struct buffer *texts, uint32_t offset)
-{
-    return offset != 0 ? texts->data + offset : "";
-}
-
-static void discard(void *data)
-{
-    struct cron_request *r = data;
-    if (r->is_creating)
-        subrequest_forget(&r->api->subrequests, r->creation);
-    for (size_t i = 0; i < BUFFER_COUNT; i++)
-        buffer_deinit(buffer_at(r, i));
-    free(r);
-}
-
-/* --- the steps --- */
-
-static enum status read_state(void *data, struct state_view *view, struct buffer *unused, struct error *err)
-{
-    struct cron_request *r = data;
-    (void)unused; /* it ends with the scan */
-    r->view = view;
-    r->err = err;
-    buffer_clear(&r->out);
-    buffer_clear(&r->listed);
-    r->w = json_writer_on(&r->out);
-    json_object_begin(&r->w);
-    enum status status = zone_table_new(r->loader, &r->zones, err);
-    if (status == STATUS_OK)
-        status = cron_load_hosts(r);
-    if (status == STATUS_OK)
-        status = r->route->read(r);
-    zone_table_free(r->zones);
-    r->zones = NULL;
-    for (size_t i = 0; i < BUFFER_COUNT; i++)
-        if (buffer_at(r, i)->failed != STATUS_OK)
-            return error_set(err, buffer_at(r, i)->failed,
-                             "the inventory is too large for one answer; name fewer hosts");
-    if (status == STATUS_OK)
-        json_object_end(&r->w);
-    return status;
-}
-
-void cron_answer(struct operation *operation)
-{
-    struct cron_request *r = operation->data;
-    answer_json(operation->api, operation->token, 200, &r->out, NULL);
-    operation_end(operation);
-}
-
-static void on_read(struct operation *operation, enum status status, const struct error *err)
-{
-    const struct cron_request *r = operation->data;
-    if (status != STATUS_OK)
-        operation_refuse(operation, err);
-    else if (r->orders.size == 0 || r->has_ordered)
-        cron_answer(operation);
-    else
-        cron_give_orders(operation);
-}
-
-void cron_read(struct operation *operation)
-{
-    scan_for(operation, read_state, on_read);
-}
-
-/* --- the request --- */
 
 static bool is_kind(const char *word)
 {
@@ -217,10 +127,8 @@ static void handle(void *arg, const struct http_request *request, const struct r
                                .has_peer = request->peer != NULL};
     if (r->has_peer)
         memcpy(r->peer, request->peer, sizeof r->peer);
-    for (size_t i = 0; i < BUFFER_COUNT; i++)
-        buffer_init(buffer_at(r, i), CRON_WORK_BYTES_MAX);
-    r->out.limit = API_ANSWER_MAX;
-    struct operation *operation = operation_begin(api, request, cron_on_ordered, r, discard);
+    cron_work_init(r);
+    struct operation *operation = operation_begin(api, request, cron_on_ordered, r, cron_work_free);
     if (operation == NULL)
         return;
     if (match->param_count > 0) {
