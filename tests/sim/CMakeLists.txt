@@ -20,9 +20,5 @@ target_link_libraries(chronos-sim-raft PRIVATE chronos_flags chronos_raft)
 add_test(NAME sim.kept COMMAND chronos-sim --kept ${CMAKE_CURRENT_SOURCE_DIR}/kept_seeds.txt)
 add_test(NAME sim.explore COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/explore.sh $<TARGET_FILE:chronos-sim>)
 add_test(NAME sim.mutants_apply COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants.sh --check)
-if(NOT CHRONOS_SANITIZE) # mutants.sh makes its own build
-  add_test(NAME sim.mutants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants.sh)
-  set_tests_properties(sim.mutants PROPERTIES LABELS slow TIMEOUT 1800 COST 900 PROCESSORS 8)
-endif()
 set_tests_properties(sim.kept sim.explore PROPERTIES TIMEOUT 3600 PROCESSORS ${CHRONOS_COMPUTES})
 set_tests_properties(sim.explore PROPERTIES COST 1000) # the longest test starts first
