@@ -129,6 +129,21 @@ static inline enum status or_none(enum status status)
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* Returns its offset; 0 stands for "". */
+static inline uint32_t cron_keep_text(struct buffer *texts, const char *text)
+{
+    if (texts->size == 0)
+        buffer_append_char(texts, '\0');
+    const size_t offset = texts->size;
+    buffer_append(texts, text, strlen(text) + 1);
+    return texts->failed == STATUS_OK ? (uint32_t)offset : 0;
+}
+
+static inline const char *cron_text_at(const struct buffer *texts, uint32_t offset)
+{
+    return offset != 0 ? texts->data + offset : "";
+}
+
 /* --- work.c --- */
 
 void cron_work_init(struct cron_request *r);
@@ -138,8 +153,6 @@ must_use enum status cron_work_read(void *request, struct state_view *view, stru
 
 /* --- lines.c --- */
 
-uint32_t cron_keep_text(struct buffer *texts, const char *text); /* its offset; 0 stands for "" */
-const char *cron_text_at(const struct buffer *texts, uint32_t offset);
 must_use enum status cron_load_hosts(struct cron_request *r);     /* NOT_FOUND: a pattern of a body matches no host */
 must_use enum status cron_lines_of_entry(struct cron_request *r); /* also sets the two jobs */
 /* *ret_is_all: the job has no further copies. */

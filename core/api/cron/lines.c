@@ -7,20 +7,6 @@
 #include "state/hosts/match.h"
 #include "state/rows/members.h"
 
-uint32_t cron_keep_text(struct buffer *texts, const char *text)
-{
-    if (texts->size == 0)
-        buffer_append_char(texts, '\0');
-    const size_t offset = texts->size;
-    buffer_append(texts, text, strlen(text) + 1);
-    return texts->failed == STATUS_OK ? (uint32_t)offset : 0;
-}
-
-const char *cron_text_at(const struct buffer *texts, uint32_t offset)
-{
-    return offset != 0 ? texts->data + offset : "";
-}
-
 static const char *const status_words[] = {"adoptable", "failed",    "stood_down", "adopting",
                                            "adopted",   "releasing", "blocked"};
 
