@@ -190,11 +190,12 @@ class Copies(TestCase):
             swarm.order("\n".join(f"due start {job} {due_ms}" for due_ms in range(1, 4098)))
             swarm.event("refusal", code="busy")
         with self.swarm("calm"), self.swarm("ranges") as ranges, self.swarm("lists", entries=1) as lists:
-            before = log_index(self.node)
+            before, began = log_index(self.node), time.monotonic()
             ranges.order("flood ranges"), lists.order("flood inventories")
             ranges.reach(flooded=3000), lists.reach(flooded=3000)
             self.assertEqual(self.node.ended(run_on(self.node, "calm", "calm-1"))["status"], "success")
-            self.assertLess(log_index(self.node) - before, 150)
+            # A flood that arrives slowly makes more and smaller batches, so the limit is a rate.
+            self.assertLess(log_index(self.node) - before, 100 + 200 * (time.monotonic() - began))
 
     def test_a_host_that_was_removed_while_away_is_told(self):
         with self.swarm("late") as swarm:
