@@ -18,29 +18,33 @@ static struct pending_event *find(const struct scheduler *s, const void *key)
     return map_get(&s->events, key, sizeof(struct event_key));
 }
 
+/* The lists keep the order of the log, so that dependent runs begin in the order of their causes. */
 static enum status enlist(struct scheduler *s, struct pending_event *event)
 {
-    struct watched *job = watched_need(s, event->serial);
-    if (job == NULL)
+    struct watched *job = NULL;
+    if (job_event_is_message(event->kind) && (job = watched_need(s, event->serial)) == NULL)
         return STATUS_NO_MEMORY;
-    event->earlier = job->last;
+    struct pending_event **first = job != NULL ? &job->first : &s->first_event;
+    struct pending_event **last = job != NULL ? &job->last : &s->last_event;
+    event->earlier = *last;
     while (event->earlier != NULL && memcmp(&event->earlier->key, &event->key, sizeof event->key) > 0)
         event->earlier = event->earlier->earlier;
-    event->later = event->earlier != NULL ? event->earlier->later : job->first;
-    *(event->earlier != NULL ? &event->earlier->later : &job->first) = event;
-    *(event->later != NULL ? &event->later->earlier : &job->last) = event;
+    event->later = event->earlier != NULL ? event->earlier->later : *first;
+    *(event->earlier != NULL ? &event->earlier->later : first) = event;
+    *(event->later != NULL ? &event->later->earlier : last) = event;
     return STATUS_OK;
 }
 
 static void forget(struct scheduler *s, const void *key)
 {
     struct pending_event *event = map_remove(&s->events, key, sizeof(struct event_key));
-    if (event != NULL && job_event_is_message(event->kind)) {
-        struct watched *job = watched_find(s, event->serial);
-        *(event->earlier != NULL ? &event->earlier->later : &job->first) = event->later;
-        *(event->later != NULL ? &event->later->earlier : &job->last) = event->earlier;
+    if (event == NULL)
+        return;
+    struct watched *job = job_event_is_message(event->kind) ? watched_find(s, event->serial) : NULL;
+    *(event->earlier != NULL ? &event->earlier->later : job != NULL ? &job->first : &s->first_event) = event->later;
+    *(event->later != NULL ? &event->later->earlier : job != NULL ? &job->last : &s->last_event) = event->earlier;
+    if (job != NULL)
         watched_changed(s, job);
-    }
     free(event);
 }
 
@@ -52,6 +56,7 @@ void events_clear(struct scheduler *s)
         free(event);
     map_deinit(&s->events);
     map_init(&s->events);
+    s->first_event = s->last_event = NULL;
     s->events_ms = INT64_MAX;
 }
 
@@ -75,7 +80,7 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct even
     if (row->told.size > 0)
         memcpy(event + 1, row->told.data, row->told.size);
     if (map_put(&s->events, event->key.bytes, sizeof event->key.bytes, event, NULL) == STATUS_OK)
-        return job_event_is_message(event->kind) ? enlist(s, event) : STATUS_OK;
+        return enlist(s, event);
     free(event);
     return STATUS_NO_MEMORY;
 }
@@ -267,16 +272,14 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
 void events_propose(struct scheduler *s, int64_t now_ms)
 {
     struct following following; /* most turns use none of its items, so they are not cleared */
-    struct pending_event *event;
-    uint32_t cursor = 0;
     if (s->events_ms > now_ms)
         return;
     following.flight = NULL;
     following.count = 0;
     following.has_times = false;
     s->events_ms = INT64_MAX; /* also without events: scheduler_next_ms would ask for another call at once */
-    while ((event = map_next(&s->events, &cursor)) != NULL) {
-        if (event->in_flight || job_event_is_message(event->kind) || answer(s, &following, event, now_ms))
+    for (struct pending_event *event = s->first_event; event != NULL; event = event->later) {
+        if (event->in_flight || answer(s, &following, event, now_ms))
             continue;
         s->events_ms = INT64_MIN; /* more did not fit */
         break;

@@ -351,7 +351,8 @@ struct scheduler {
     /* events.c, notify.c, timers.c, backfills.c */
     struct map events, backfills; /* by key */
     struct rules *notifiers;
-    int64_t events_ms; /* when the oldest message is due; INT64_MAX: none waits */
+    struct pending_event *first_event, *last_event; /* those that are no messages, by key */
+    int64_t events_ms;                              /* when the oldest message is due; INT64_MAX: none waits */
     struct heap warnings, silences;
     int64_t led_since_ms; /* a stamp: its first turn as leader; 0: that is still to come */
     /* outage.c */
@@ -474,7 +475,7 @@ struct pending_event {
     int64_t at_ms, scheduled_ms, count;
     uint64_t source, notifier; /* as in event_row */
     bool in_flight, is_refused, is_repeat, is_of_round;
-    struct pending_event *earlier, *later; /* of a message: in the list of its job */
+    struct pending_event *earlier, *later; /* a message is in the list of its job */
     struct bytes told;                     /* behind the struct */
 };
 /* A run of the job for these events. False: no command can be begun now. */
