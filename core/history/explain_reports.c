@@ -7,7 +7,15 @@
 static void say_away(const struct explain_context *e, const struct host_row *host, struct verdict *verdict)
 {
     char since[VERDICT_WHEN_SIZE];
-    if (host->is_up && !host->is_away)
+    struct copy_row copy;
+    struct error ignored; /* the presence of the host is an answer, too */
+    if (state_get_copy(e->timetable.view, &e->timetable.spec.id, host->serial, &copy, &ignored) == STATUS_OK &&
+        copy.stage == COPY_NEWER)
+        verdict_say(verdict,
+                    "Not reported: the host %s keeps a newer version of the job, from before a restore. "
+                    "`chronosctl host import` takes it, and `host drop` replaces it.",
+                    host->name);
+    else if (host->is_up && !host->is_away)
         verdict_say(verdict, "Not reported yet: the host %s is connected; see `chronos agent status` there.",
                     host->name);
     else if (host->is_up)

@@ -27,7 +27,7 @@ void fleet_init(struct scheduler *s)
 {
     struct fleet *fleet = s->fleet = must_have(calloc(1, sizeof *fleet));
     /* They take no random numbers of their own, so that the seeds of the simulator keep their histories. */
-    fleet->hosts = fleet->names = fleet->sessions = fleet->rollouts = (struct map){.seed = s->runs.seed};
+    fleet->hosts = fleet->names = fleet->sessions = fleet->rollouts = fleet->newer = (struct map){.seed = s->runs.seed};
     heap_init(&fleet->steps);
     fleet->version = fleet->seen_version = 1;
     fleet->holds_ms = fleet->sessions_ms = INT64_MAX;
@@ -48,6 +48,7 @@ void fleet_deinit(struct scheduler *s)
     free_values(&s->fleet->hosts);
     free_values(&s->fleet->sessions);
     free_values(&s->fleet->rollouts);
+    free_values(&s->fleet->newer);
     free(s->fleet);
 }
 
@@ -126,6 +127,8 @@ void fleet_change(struct scheduler *s, const struct state_change *change)
     if (change->kind == CHANGE_ROLLOUT) {
         must_be(change->row.size > 0 ? rollout_row_decode(change->row, &rollout, &err) : STATUS_OK);
         rollout_put(s->fleet, &change->execution, &rollout);
+    } else if (change->kind == CHANGE_COPY) {
+        newer_change(s->fleet, change);
     } else if (change->kind == CHANGE_CENSUS) {
         must_be(host_census_decode(change->row, &census, &err));
         follow_census(s, &census);
@@ -147,6 +150,8 @@ enum status fleet_load(struct scheduler *s, struct state_view *view, struct erro
         return status;
     follow_census(s, &census);
     status = state_walk_hosts(view, 0, keep_host, s->fleet, err);
+    if (!status)
+        status = newer_load(s->fleet, view, err);
     while (!status && (status = state_next_due_rollout(view, &execution, &rollout, err)) == STATUS_OK)
         rollout_put(s->fleet, &execution, &rollout);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -188,7 +193,11 @@ void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, cha
         rules->fitting_host = host->serial;
         s->holds.work++;
     }
-    if (best != FITS)
+    if (newer_has_job(fleet, &rules->id))
+        (void)snprintf(
+            why, ERROR_TEXT_SIZE,
+            "hosts keep a newer version of it, from before a restore; use chronosctl host import or host drop");
+    else if (best != FITS)
         (void)snprintf(why, ERROR_TEXT_SIZE, "%s",
                        best == FITS_NOT ? "no host matches its placement" : "all hosts of its placement are lost");
 }

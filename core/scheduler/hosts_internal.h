@@ -9,6 +9,7 @@ struct fleet {
     struct map hosts, names; /* by serial, by name */
     struct map sessions;     /* of nodes through which hosts are up */
     struct map rollouts;     /* by execution */
+    struct map newer;        /* newer.c */
     struct heap steps;
     uint64_t version, seen_version; /* of the hosts; that which jobs and rollouts were compared with */
     int64_t seen_ms;                /* wall clock of that comparison */
@@ -21,6 +22,11 @@ struct fleet {
 
 /* notify.c; `kind` is HOSTS_LOST or HOSTS_BACK. */
 bool notifier_tells_of_hosts(const struct rules *notifier, enum job_event kind);
+
+/* newer.c */
+void newer_change(struct fleet *fleet, const struct state_change *change); /* CHANGE_COPY */
+must_use enum status newer_load(struct fleet *fleet, struct state_view *view, struct error *err);
+bool newer_has_job(const struct fleet *fleet, const struct id *job);
 
 /* rollouts.c */
 void rollout_put(struct fleet *fleet, const struct id *execution, const struct rollout_row *row);

@@ -354,11 +354,11 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
     case CHANGE_HOST:
     case CHANGE_CENSUS:
     case CHANGE_ROLLOUT:
+    case CHANGE_COPY:
         fleet_change(s, change);
         break;
     case CHANGE_HOST_SETUP:
     case CHANGE_HOST_RUN:
-    case CHANGE_COPY:
     case CHANGE_DROPPED:
     case CHANGE_PLUGIN:
         break;

@@ -388,8 +388,15 @@ static void after_a_restore_a_newer_copy_stays_until_an_edit(void **state)
     assert_stage(w, spec, 1, COPY_NEWER);
     assert_int_equal(order(w, &spec, 1), COPY_ORDER_NONE);
     assert_int_equal(count_rows(w->f, STATE_RANGES), 0);
+    world_pass(w, 2 * SECOND);
+    assert_int_equal(troubles_of(w, spec.serial) & TROUBLE_HELD, TROUBLE_HELD);
+    world_elect(w);
+    world_pass(w, 2 * SECOND);
+    assert_int_equal(troubles_of(w, spec.serial) & TROUBLE_HELD, TROUBLE_HELD);
     put(w, &spec);
     assert_int_equal(order(w, &spec, 1), COPY_ORDER_SEND);
+    world_pass(w, 2 * SECOND);
+    assert_int_equal(troubles_of(w, spec.serial) & TROUBLE_HELD, 0);
 }
 
 static void an_outage_is_not_missed(void **state)
