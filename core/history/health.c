@@ -150,7 +150,7 @@ static enum status judge_run(struct judging *j, const struct id *execution, int6
     static _Thread_local struct open_run run;
     char text[DURATION_TEXT_SIZE];
     enum status status = state_get_open(j->view, execution, &run, j->err);
-    if (status != STATUS_OK || run.started_ms == 0)
+    if (status != STATUS_OK || run.started_ms == 0 || (run.reason == REASON_NOT_REPORTED && !run.extras.is_warned))
         return status;
     const int64_t started_ms = run.started_ms, elapsed_ms = j->reader->now_ms - started_ms;
     if (run.extras.is_warned || (j->warn_after_ms > 0 && elapsed_ms > j->warn_after_ms)) {

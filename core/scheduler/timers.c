@@ -11,7 +11,7 @@ void warning_watch(struct scheduler *s, struct ruled_run *ruled)
     const struct run *run = ruled->run;
     const struct job *job = run->job;
     int64_t after_ms = job != NULL && job->rules != NULL ? job->rules->given.warn_after_ms : 0;
-    if (after_ms == 0 || run->started_ms == 0 || run->is_warned)
+    if (after_ms == 0 || run->started_ms == 0 || run->is_warned || run->reason == REASON_NOT_REPORTED)
         heap_remove(&s->warnings, &ruled->warning);
     else if (heap_set(&s->warnings, &ruled->warning, run->started_ms + after_ms) != STATUS_OK)
         s->again = true; /* out of memory: the next change of the run tries again */

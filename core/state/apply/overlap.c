@@ -332,8 +332,9 @@ static enum status replace_rounds(struct apply *a, uint64_t serial, struct job_m
     return status ? status : supersede(a, marks, &lane);
 }
 
-/* A round on all hosts is never skipped for a round that runs, because the policy counts for each host. But a round
- * that waits for locks has no hosts yet, so behind it the policy counts for the job. *ret NONE: it is not skipped. */
+/* A round on all hosts is never skipped for a round that runs, because the policy counts for each host. So it does
+ * for an autonomous job, whose open runs may only wait for reports. But a round that waits for locks has no hosts yet,
+ * so behind it the policy counts for the job. *ret NONE: it is not skipped. */
 static enum status judge_round(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                const struct open_run *run, bool force, enum reason *ret)
 {
@@ -370,7 +371,7 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     const bool is_on_hosts =
         a->is_level_3 && spec->rules.hosts.size > 0 && !run->pinned && spec->rules.ping_grace_ms == 0;
     const bool is_forced = force;
-    if (is_on_hosts && spec->rules.on_all_hosts) {
+    if (is_on_hosts && (spec->rules.on_all_hosts || spec->rules.is_autonomous)) {
         status = judge_round(a, spec, marks, run, force, &skipped_as);
         if (status || skipped_as != REASON_NONE)
             return status ? status : begin_skipped(a, marks, run, skipped_as, NULL);

@@ -270,6 +270,7 @@ static uint64_t add_dependent(struct scene *s, int64_t window_ms)
     spec.id = fixture_id(s->w->f);
     spec.serial = s->serial + 1;
     spec.catchup_window_ms = window_ms;
+    spec.concurrency = CONCURRENCY_FORBID;
     spec.rules.depends_count = 1;
     s->w->jobs[spec.serial] = spec;
     job_put_encode(&(struct job_put){.id = spec.id, .spec = spec, .document = {"{\"name\":\"x\"}", 12}}, &command);
@@ -308,6 +309,122 @@ static void late_results_start_dependents_within_their_window(void **state)
     assert_int_equal(run_dependents(&s), 0);
 }
 
+static void the_dependents_of_a_burst_all_run(void **state)
+{
+    struct job_spec spec = hourly_job("web-1", false);
+    spec.schedules[0] = "*/3 * * * * *";
+    struct scene s = scene_begin(*state, spec);
+    s.every_ms = 3 * SECOND;
+    s.zero_ms = s.w->f->now_ms / s.every_ms * s.every_ms;
+    (void)add_dependent(&s, HOUR);
+    pass_to(&s, 3);
+    for (uint32_t number = 1; number <= 3; number++) {
+        struct due_report item = attempt_of(&s, DUE_ENDED, 1, number, RUN_SUCCESS);
+        item.report.started_ms = s.w->f->now_ms;
+        assert_int_equal(tell(&s, item), STATUS_OK);
+    }
+    assert_int_equal(run_dependents(&s), 3);
+}
+
+static void the_dependents_of_a_backlog_run_oldest_first(void **state)
+{
+    enum { TIMES = 12 };
+    struct scene s = scene_begin(*state, hourly_job("web-1", false));
+    struct due_report items[TIMES];
+    struct open_run run;
+    (void)add_dependent(&s, 24 * HOUR);
+    outage_to(&s, TIMES, MINUTE);
+    scene_pass(&s, 0);
+    (void)send_reports(&s, items, backlog_of(&s, 1, 1, "ssssssssssss", TIMES, items));
+    for (uint32_t number = 1; number <= TIMES; number++) {
+        scene_pass(&s, 0);
+        assert_true(s.w->sent_count == 1 && get_open(s.w->f, &s.w->sent[0].execution, &run));
+        assert_int_equal(run.scheduled_ms, due_of(&s, number));
+        end_on(s.w, 2, RUN_SUCCESS);
+    }
+}
+
+static void a_silent_host_is_missed_after_three_due_times_unless_it_runs_the_job(void **state)
+{
+    struct job_spec spec = hourly_job("*", true);
+    spec.schedules[0] = "* * * * *";
+    struct scene s = scene_begin(*state, spec);
+    s.every_ms = MINUTE;
+    s.zero_ms = s.w->f->now_ms / MINUTE * MINUTE;
+    pass_to(&s, 1);
+    succeed(&s, 3, 6, 1);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_STARTED, 2, 1, RUN_PENDING)), STATUS_OK);
+    pass_to(&s, 2);
+    succeed(&s, 3, 6, 2);
+    const struct id second = run_of(&s, 2);
+    pass_to(&s, 5);
+    assert_int_equal(host_run_of(s.w, &second, 1).phase, HOST_AWAITED);
+    pass_to(&s, 6);
+    assert_int_equal(host_run_of(s.w, &second, 1).phase, HOST_ENDED);
+    assert_int_equal(host_run_of(s.w, &second, 2).phase, HOST_AWAITED); /* it may be in a queue */
+    succeed(&s, 2, 2, 1);
+    assert_int_equal(troubles_of(s.w, s.serial), TROUBLE_MISSED);
+}
+
+static void only_a_run_that_has_started_is_in_the_way_of_a_trigger(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("web-1", false));
+    pass_to(&s, 1);
+    scene_pass(&s, SECOND);
+    (void)world_trigger(s.w, s.serial, NULL);
+    assert_int_equal(s.w->sent_count, 1);
+    end_on(s.w, 1, RUN_SUCCESS);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_STARTED, 1, 1, RUN_PENDING)), STATUS_OK);
+    const struct id second = world_trigger(s.w, s.serial, NULL);
+    assert_member(s.w, &second, "reason", "overlap");
+}
+
+static void a_trigger_replaces_a_run_of_the_agent(void **state)
+{
+    struct job_spec spec = hourly_job("web-1", false);
+    spec.concurrency = CONCURRENCY_REPLACE;
+    struct scene s = scene_begin(*state, spec);
+    pass_to(&s, 1);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_STARTED, 1, 1, RUN_PENDING)), STATUS_OK);
+    scene_pass(&s, SECOND);
+    const struct id first = run_of(&s, 1), second = world_trigger(s.w, s.serial, NULL);
+    assert_int_equal(host_run_of(s.w, &first, 1).cancel, REASON_REPLACED);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_ENDED, 1, 1, RUN_CANCELLED)), STATUS_OK);
+    assert_int_equal(host_run_of(s.w, &second, 1).phase, HOST_ASSIGNED);
+}
+
+static void a_round_that_only_waits_for_reports_is_not_running(void **state)
+{
+    struct job_spec spec = hourly_job("*", true);
+    spec.rules.warn_after_ms = MINUTE;
+    struct scene s = scene_begin(*state, spec);
+    const struct id run = run_of(&s, 1);
+    pass_to(&s, 1);
+    succeed(&s, 2, 6, 1);
+    scene_pass(&s, 2 * MINUTE);
+    assert_member(s.w, &run, "status", "pending");
+    assert_member(s.w, &run, "reason", "not_reported");
+    assert_int_equal(troubles_of(s.w, s.serial), 0);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_STARTED, 1, 1, RUN_PENDING)), STATUS_OK);
+    assert_int_equal(troubles_of(s.w, s.serial), TROUBLE_SLOW);
+}
+
+static void an_old_round_names_the_host_that_has_missed_it(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("*", true));
+    struct due_report missed = range_of(&s, 1, 1, 6, RUN_SKIPPED);
+    missed.report.reason = REASON_MISSED;
+    set_presence(s.w, 1, PRESENCE_LOST);
+    for (uint32_t number = 1; number <= 6; number++) {
+        pass_to(&s, number);
+        succeed(&s, 2, 6, number);
+    }
+    set_presence(s.w, 1, PRESENCE_UP);
+    assert_int_equal(tell(&s, missed), STATUS_OK);
+    for (uint32_t number = 1; number <= 6; number++)
+        assert_round(&s, number, RUN_SUCCESS, "missed");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -324,6 +441,13 @@ int main(void)
         CASE(after_a_handover_an_awaited_host_gets_its_run),
         CASE(a_backfill_leaves_out_reported_successes),
         CASE(late_results_start_dependents_within_their_window),
+        CASE(the_dependents_of_a_burst_all_run),
+        CASE(the_dependents_of_a_backlog_run_oldest_first),
+        CASE(a_silent_host_is_missed_after_three_due_times_unless_it_runs_the_job),
+        CASE(only_a_run_that_has_started_is_in_the_way_of_a_trigger),
+        CASE(a_trigger_replaces_a_run_of_the_agent),
+        CASE(a_round_that_only_waits_for_reports_is_not_running),
+        CASE(an_old_round_names_the_host_that_has_missed_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -87,7 +87,7 @@ bool host_run_is_missed(const struct host_run *run, const struct host_row *host)
     if (run->outcome == RUN_SKIPPED && run->reason == REASON_NOT_REPORTED)
         return !host->is_ephemeral && !host->is_draining;
     return run->outcome == RUN_SKIPPED &&
-           ((run->is_autonomous && agent_has_missed(run->reason)) ||
+           (((run->is_autonomous || run->is_packed) && agent_has_missed(run->reason)) ||
             (run->reason == REASON_HOST_ABSENT && !host->is_ephemeral) || run->reason == REASON_HOST_PAUSED ||
             run->reason == REASON_HOST_LOST || run->reason == REASON_ROLLOUT);
 }

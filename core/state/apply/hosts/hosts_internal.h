@@ -122,7 +122,8 @@ struct lane_verdict {
     bool is_replaced; /* a newer run waits under `replace` */
 };
 must_use enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *ret);
-must_use enum status lane_wake(struct rollout *r, uint32_t host); /* if a run waits in it */
+must_use enum status lane_wake(struct rollout *r, uint32_t host);               /* if a run waits in it */
+must_use enum status lane_is_busy(struct rollout *r, uint32_t host, bool *ret); /* another run is admitted */
 
 /* --- select.c --- */
 

@@ -46,13 +46,21 @@ enum status lane_wake(struct rollout *r, uint32_t host)
     return status || !has_waiting ? status : ask_for_visit(r->a, host, (uint64_t)r->row.serial);
 }
 
+enum status lane_is_busy(struct rollout *r, uint32_t host, bool *ret)
+{
+    struct lane_count c;
+    enum status status = count_lane(r, host, &c);
+    *ret = c.entries[LANE_ADMITTED] > 0;
+    return status;
+}
+
 /* Why a run that has others in its way does not wait for them. A run that is coming may never start, so it does not
  * overlap. An unknown one may be about to be reported, so one run waits for it. */
 static enum reason skipped_as(const struct rollout *r, const struct lane_count *c)
 {
     if (c->entries[LANE_WAITING] >= JOB_WAITING_MAX)
         return REASON_QUEUE_FULL;
-    if (r->row.keeps_turn || !r->row.is_all)
+    if (r->row.keeps_turn || !r->row.tracks_hosts)
         return REASON_NONE;
     switch (r->plan.concurrency) {
     case CONCURRENCY_ALLOW:
@@ -68,12 +76,12 @@ static enum reason skipped_as(const struct rollout *r, const struct lane_count *
     }
 }
 
-/* Without `all` the ordinary runs have obeyed the policy, but one that has ended may have left an unknown host run.
- * Runs that were awaited have not, and a handover may give several of them to the cluster. */
+/* Without `all` or `autonomous` the ordinary runs have obeyed the policy, but one that has ended may have left an
+ * unknown host run. Runs that were awaited have not, and a handover may give several of them to the cluster. */
 static bool is_in_the_way(const struct rollout *r, const struct lane_count *c)
 {
     const uint32_t given = r->plan.max_concurrent, active = c->entries[LANE_ADMITTED] + c->entries[LANE_UNKNOWN];
-    const bool has_policy = r->row.is_all || r->row.has_copies;
+    const bool has_policy = r->row.tracks_hosts || r->row.has_copies;
     if (r->row.is_forced)
         return false;
     if (r->plan.concurrency == CONCURRENCY_ALLOW)

@@ -23,8 +23,9 @@ static void show_counts(const struct rollout_row *row, struct open_run *run, str
     store_le32(at, (row->is_paused || row->is_held) && !row->has_ended);
     store_le32(at + 4, row->stop == REASON_ROLLOUT_STOPPED);
     run->extras.host_counts = (struct bytes){texts->counts, sizeof texts->counts};
-    run->phase = row->started_ms != 0 ? PHASE_RUNNING : PHASE_ASSIGNED;
-    run->reason = REASON_NONE;
+    const bool only_awaits = row->is_autonomous && row->counts[RUN_RUNNING] == 0 && row->counts[RUN_PENDING] > 0;
+    run->phase = row->started_ms != 0 && !only_awaits ? PHASE_RUNNING : PHASE_ASSIGNED;
+    run->reason = only_awaits ? REASON_NOT_REPORTED : REASON_NONE;
 }
 
 enum status rollout_show(struct rollout *r, struct open_run *run, struct shown_texts *texts)
@@ -312,7 +313,8 @@ static enum status end_run(struct rollout *r, struct open_run *run)
     if (!status)
         status = find_end(r, run, &e);
     r->row.has_failed = e.end.status != RUN_SUCCESS;
-    run->extras.round_flags |= (r->row.is_late ? STEP_IS_LATE : 0) | (r->row.delay_ms > 0 ? ROUND_WAITS : 0);
+    run->extras.round_flags |= (r->row.is_late ? STEP_IS_LATE : 0) | (r->row.delay_ms > 0 ? ROUND_WAITS : 0) |
+                               (r->row.round_flags & ROUND_WAITS);
     if (!status && r->row.is_late) {
         struct job_result result = result_of(run, &e.end);
         result.error = run_error(run, &e.end);

@@ -22,33 +22,53 @@ static void end_unanswered(const struct rollout *r, struct host_run *run, enum r
     host_run_end(r, run, status, reason);
 }
 
-/* A host that is up reports each due time, but it may be in the middle of a backlog or a queue. */
+/* How long a host that is up may report nothing. */
+static int64_t patience_ms(const struct rollout_row *row)
+{
+    enum { SILENT_TIMES = 3 };
+    const int64_t wait_ms = SILENT_TIMES * later(row->absent_until_ms - row->begun_ms, 0) + REPORT_SLACK_MS;
+    return wait_ms < REPORT_WAIT_MS ? wait_ms : REPORT_WAIT_MS;
+}
+
 static int64_t awaited_until(const struct rollout *r, const struct host_run *run, const struct host_row *host)
 {
     const struct rollout_row *row = &r->row;
     const int64_t spread_ms = r->plan.rules.spread_ms + r->plan.rules.jitter_ms,
                   due_ms = row->scheduled_ms + (r->a->now_ms - r->a->wall_ms);
     int64_t until_ms =
-        spread_ms + (host->is_up ? row->begun_ms + REPORT_WAIT_MS : row->absent_until_ms + REPORT_SLACK_MS);
+        spread_ms + (host->is_up ? row->begun_ms + patience_ms(row) : row->absent_until_ms + REPORT_SLACK_MS);
     if (row->begun_ms - due_ms > LATE_MS)
         until_ms = later(until_ms, row->begun_ms + REPORT_RETURN_MS);
     return run->is_overdue ? later(until_ms, run->timer_ms) : until_ms;
 }
 
+/* The due time may be in a queue behind a run of the job, or its result behind a backlog. */
+static enum status is_busy(struct rollout *r, const struct host_row *host, bool *ret)
+{
+    *ret = false;
+    if (!host->is_up || r->a->now_ms >= r->row.begun_ms + REPORT_WAIT_MS)
+        return STATUS_OK;
+    enum status status = backlog_is_behind(r->a, (uint64_t)r->row.serial, host->serial, ret);
+    return status || *ret ? status : lane_is_busy(r, host->serial, ret);
+}
+
 /* If the end of the wait is noticed late, the cluster was away, and the host gets time to return. */
-static void wait_for_report(struct rollout *r, struct host_run *run, const struct host_row *host)
+static enum status wait_for_report(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
     const int64_t now_ms = r->a->now_ms, until_ms = awaited_until(r, run, host);
+    bool waits_on = now_ms - until_ms > LATE_MS;
+    enum status status = now_ms < until_ms || waits_on ? STATUS_OK : is_busy(r, host, &waits_on);
     if (!host->is_up && !r->row.knows_next_time && !run->is_overdue) {
         set_awaited(run, now_ms); /* a step brings the next due time */
     } else if (now_ms < until_ms) {
         set_awaited(run, until_ms);
-    } else if (now_ms - until_ms > LATE_MS) {
+    } else if (waits_on) {
         run->is_overdue = true;
-        set_awaited(run, now_ms + (host->is_up ? REPORT_WAIT_MS : REPORT_RETURN_MS));
+        set_awaited(run, now_ms + later(host->is_up ? patience_ms(&r->row) : 0, REPORT_RETURN_MS));
     } else {
         end_unanswered(r, run, RUN_SKIPPED, REASON_NOT_REPORTED);
     }
+    return status;
 }
 
 /* The round waits for it without a limit, as long as the agent that started it is there. */
@@ -68,12 +88,24 @@ static bool follow_started(struct rollout *r, struct host_run *run, const struct
     return true;
 }
 
-static void follow_agent(struct rollout *r, struct host_run *run, const struct host_row *host)
+/* Under `replace`, for a run that the cluster assigns. */
+static enum status make_way(struct rollout *r, struct host_run *run)
+{
+    struct lane_verdict lane;
+    if (run->phase != HOST_RUNNING || run->cancel != REASON_NONE || r->plan.concurrency != CONCURRENCY_REPLACE)
+        return STATUS_OK;
+    enum status status = lane_judge(r, run->host, &lane);
+    if (lane.is_replaced)
+        run->cancel = REASON_REPLACED;
+    return status;
+}
+
+static enum status follow_agent(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
     const enum reason cancel = (enum reason)r->row.cancel;
     if (host == NULL) {
         host_run_end(r, run, run->attempt > 0 ? RUN_LOST : RUN_SKIPPED, REASON_HOST_REMOVED);
-        return;
+        return STATUS_OK;
     }
     const bool has_started = follow_started(r, run, host);
     if (cancel != REASON_NONE && run->phase == HOST_RUNNING)
@@ -82,8 +114,9 @@ static void follow_agent(struct rollout *r, struct host_run *run, const struct h
         end_unanswered(r, run, RUN_CANCELLED, cancel);
     else if (r->row.stop == REASON_JOB_DELETED && run->phase != HOST_RUNNING)
         end_unanswered(r, run, RUN_SKIPPED, REASON_JOB_DELETED);
-    else if (!has_started)
-        wait_for_report(r, run, host);
+    else
+        return has_started ? make_way(r, run) : wait_for_report(r, run, host);
+    return STATUS_OK;
 }
 
 /* --- adopted lines that the agent does not run --- */
@@ -185,8 +218,9 @@ enum status host_run_await(struct rollout *r, struct host_run *run, const struct
     if (is_reported) {
         status = host_run_take_range(r, run, range);
     } else if (decider == DECIDER_AGENT) {
-        follow_agent(r, run, host);
-        status = limit_wait(r, run, host);
+        status = follow_agent(r, run, host);
+        if (!status)
+            status = limit_wait(r, run, host);
     } else if (decider == DECIDER_NONE) {
         status = leave_out(r, run, ret);
     } else if (run->is_autonomous) { /* the agent has given the job back before this time */

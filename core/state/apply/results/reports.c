@@ -87,6 +87,16 @@ static enum status take_end(struct reporting *p, struct rollout *r, struct host_
     return status;
 }
 
+/* A returning agent starts its due times in a burst, which the dependents must not take for overlaps. Under `queue`
+ * each run may start late. */
+static bool is_of_burst(const struct reporting *p, const struct rollout *r)
+{
+    enum { PUNCTUAL_MS = 1000 };
+    const int64_t late_ms = p->record.started_ms - p->item.due_ms - r->plan.rules.spread_ms - r->plan.rules.jitter_ms;
+    return p->item.has_more ||
+           (p->item.report.attempt == 1 && late_ms > PUNCTUAL_MS && r->plan.concurrency != CONCURRENCY_QUEUE);
+}
+
 static bool is_progress(const struct due_report *item, const struct host_run *run)
 {
     if (item->kind == DUE_ENDED || item->report.attempt > run->attempt)
@@ -139,6 +149,7 @@ static enum status report_to_round(struct reporting *p)
         return or_absent(status);
     if (p->item.kind == DUE_ENDED)
         rollout_note_report(&r, p->is_late, run.completed_ms);
+    r.row.round_flags |= is_of_burst(p, &r) ? ROUND_WAITS : 0;
     p->is_taken = true;
     p->is_live = !r.row.has_ended && !r.row.is_late;
     status = write_reported_run(&r, exists ? &before : NULL, &run);
