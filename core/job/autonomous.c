@@ -40,7 +40,6 @@ static void check_needs_of_cluster(const struct fields *document, const struct j
         {"/locks", "use flock in the command", rules->locks.size > 0},
         {"/depends_on", "put both commands into one job", rules->depends_count > 0},
         {"/max_runs", "use end_at", rules->max_runs != 0},
-        {"/disable_on_failure", "use a notifier", rules->disable_on_failure != 0},
         {"/after_last", "delete the job after its last report", rules->deletes_after_last != AFTER_LAST_DISABLE},
         {"/rollout/at_once", "use rollout.spread", rules->at_once + rules->at_once_percent != 0},
         {"/rollout/first", "use rollout.spread", rules->first != 0},

@@ -108,7 +108,6 @@ class AutonomousTest(CtlCase):
                 ("/locks", "flock", {"locks": ["db"]}),
                 ("/depends_on", "one job", {"depends_on": ["parent"]}),
                 ("/max_runs", "end_at", {"max_runs": 1}),
-                ("/disable_on_failure", "notifier", {"disable_on_failure": 1}),
                 ("/after_last", "last report", {"after_last": "delete"}),
                 ("/rollout/at_once", "spread", {"placement": EVERYWHERE, "rollout": {"at_once": 1}}),
                 ("/rollout/wait_for_absent", "missed_run_policy", {"rollout": {"wait_for_absent": "0s"}}),
@@ -141,6 +140,16 @@ class AutonomousTest(CtlCase):
         self.assertEqual(self.ask("POST", "jobs/renamed/rollback/1")["cron_entry"], ENTRY)
         self.assertEqual(self.job("adopted")["copies"]["all"], 0)
         self.ctl("job", "delete", "adopted", "--keep-cron-line")
+
+    def test_a_team_with_max_running_gets_no_autonomous_job(self):
+        self.ask("POST", "jobs", job("early", tags=WEB, disable_on_failure=1), 201)
+        self.settle("early", 1)
+        self.addCleanup(self.ask, "DELETE", "teams/web", status=204)
+        self.assertIn("such as early", str(self.ask("PUT", "teams/web", {"max_running": 1}, 201)["warnings"]))
+        self.assertIn("max_running", str(self.ask("POST", "jobs", job("late", tags=WEB), 403)))
+        self.ask("POST", "jobs", job("late", tags=WEB, autonomous=False), 201)
+        self.ask("PATCH", "jobs/late", {"autonomous": True}, 403)
+        self.ask("PATCH", "jobs/early", {"description": "it was there before the limit"})
 
     def test_a_scope_sees_its_own_copies(self):
         self.ask("POST", "jobs", job("ours", tags=WEB, placement=EVERYWHERE), 201, "web")
@@ -225,6 +234,7 @@ class AutonomousTest(CtlCase):
         self.restore(snapshot)
         wait_for(lambda: sorted(self.stages().values()) == 2 * ["newer"] + 3 * ["unknown"], "the hosts to list their jobs")
         self.assertRegex(self.out("status"), "Copies: +3 unknown, 2 newer; see .* still run the unknown jobs")
+        wait_for(lambda: "host drop" in self.job("reverted")["health"]["reason"], "the job to be held")
         self.assertIn("host drop lost", str(self.ask("POST", "jobs?dry_run=true", document)["warnings"]))
         self.assertIn("newer version", str(self.ask("PATCH", "jobs/edited?dry_run=true", {"description": "x"})["warnings"]))
 

@@ -275,6 +275,11 @@ static bool check_team(struct edit *edit, const struct job_current *present, con
     enum status status = team_check_entry(edit->api, &entrant, &team, &is_new, err);
     if (status == STATUS_OK && team != NULL && (is_new || has_new_schedule(&present->spec, &job->spec)))
         status = team_check_interval(edit->api, team, &job->spec, &edit->job, err);
+    if (status == STATUS_OK && team != NULL && team->max_running > 0 && job->spec.rules.is_autonomous &&
+        (is_new || !present->spec.rules.is_autonomous))
+        status = error_set_field(
+            err, STATUS_FORBIDDEN, "/autonomous",
+            "the team \"%s\" has max_running, which only the cluster can keep; turn off \"autonomous\"", team->name);
     if (status == STATUS_OK && is_new)
         status = team_check_size(edit->api, team, err);
     if (status == STATUS_BUSY) {

@@ -146,7 +146,37 @@ static bool has_member(const struct api *api, struct state_view *view, const str
     return false;
 }
 
-static void warn_of_nodes(struct resource_edit *edit, struct state_view *view)
+static bool is_autonomous_in(const struct team *team, struct state_view *view, const struct id *id,
+                             char ret_name[JOB_NAME_TEXT_SIZE])
+{
+    struct job_row row;
+    struct error ignored; /* a deleted job is in no team */
+    if (state_get_job(view, id, &row, &ignored) != STATUS_OK)
+        return false;
+    cJSON *job = cJSON_ParseWithLength(row.document.data, row.document.size);
+    const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(job, "name"));
+    const bool is_in = name != NULL && cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(job, "autonomous")) &&
+                       team_matches(team, name, cJSON_GetObjectItemCaseSensitive(job, "tags"));
+    if (is_in)
+        (void)snprintf(ret_name, JOB_NAME_TEXT_SIZE, "%s", name);
+    cJSON_Delete(job);
+    return is_in;
+}
+
+static void warn_of_autonomous(struct resource_edit *edit, struct state_view *view, const struct team *team)
+{
+    enum { JOBS_READ_MAX = 2000 }; /* beyond them, it warns in any case */
+    const struct copy_table *copies = &edit->api->indexes.copies;
+    char name[JOB_NAME_TEXT_SIZE] = "";
+    uint32_t i = 0;
+    while (i < copies->count && i < JOBS_READ_MAX && !is_autonomous_in(team, view, &copies->jobs[i]->id, name))
+        i++;
+    if (i < copies->count)
+        job_warnings_add(&edit->warnings, "/max_running", "max_running does not limit the team's autonomous jobs%s%s",
+                         name[0] != '\0' ? ", such as " : "", name);
+}
+
+static void warn_of_effects(struct resource_edit *edit, struct state_view *view)
 {
     struct team team;
     cJSON *document = cJSON_ParseWithLength(edit->written.data, edit->written.size);
@@ -157,6 +187,8 @@ static void warn_of_nodes(struct resource_edit *edit, struct state_view *view)
                          "\"%s\" is not in executors.shell.allowed_users of this node, so the team's commands fail "
                          "here; add it on each node of the team, and restart the node",
                          team.user);
+    if (is_read && team.max_running > 0)
+        warn_of_autonomous(edit, view, &team);
     if (is_read && team.node_tag_count > 0 && !has_member(edit->api, view, &team))
         job_warnings_add(
             &edit->warnings, "/node_tags",
@@ -184,7 +216,7 @@ static void build_team(struct resource_edit *edit, struct state_view *view, cons
         return;
     }
     if (edit->action != RESOURCE_REMOVE)
-        warn_of_nodes(edit, view);
+        warn_of_effects(edit, view);
     resource_put_written(edit, RESOURCE_TEAM, present, command, next);
 }
 
