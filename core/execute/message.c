@@ -121,11 +121,22 @@ static bool is_about_hosts(const cJSON *event)
     return strncmp(text_of(event, "event"), "hosts_", strlen("hosts_")) == 0;
 }
 
+static void append_miss(struct buffer *out, const cJSON *event)
+{
+    const char *reason = text_of(event, "reason");
+    const int count = number_of(event, "count");
+    if (count > 1)
+        buffer_appendf(out, " missed %d runs", count);
+    else
+        buffer_append_string(out, " missed a run");
+    if (strncmp(reason, "host_", strlen("host_")) == 0 || strcmp(reason, reason_name(REASON_NOT_REPORTED)) == 0)
+        append_places(out, event);
+}
+
 /* Appends the event without the reason: "backup failed". */
 static void append_sentence(struct buffer *out, const cJSON *event)
 {
     const char *kind = text_of(event, "event");
-    int count = number_of(event, "count");
     if (is_about_hosts(event)) {
         buffer_append_string(out, strcmp(kind, "hosts_lost") == 0 ? "Hosts are lost" : "The hosts are back");
         return;
@@ -139,12 +150,8 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         buffer_appendf(out, " is %s", kind);
     } else if (strcmp(kind, "deleted") == 0) {
         buffer_append_string(out, " was deleted");
-    } else if (strcmp(kind, "missed") == 0 && count > 1) {
-        buffer_appendf(out, " missed %d runs", count);
     } else if (strcmp(kind, "missed") == 0) {
-        buffer_append_string(out, " missed a run");
-        if (strncmp(text_of(event, "reason"), "host_", strlen("host_")) == 0)
-            append_places(out, event);
+        append_miss(out, event);
     } else if (strcmp(kind, "running_too_long") == 0) {
         buffer_append_string(out, " is still running");
     } else if (strcmp(kind, "silent") == 0) {
@@ -164,9 +171,19 @@ static const char *explain(const char *name)
     return name;
 }
 
+/* The error of a backlog begins with the host, which the sentence may have named. */
+static const char *error_of(const cJSON *event)
+{
+    const char *error = text_of(event, "error");
+    const char *host = cJSON_GetStringValue(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(event, "nodes"), 0));
+    const size_t size = host != NULL ? strlen(host) : 0;
+    return size > 0 && strncmp(error, host, size) == 0 && strncmp(error + size, ": ", 2) == 0 ? error + size + 2
+                                                                                              : error;
+}
+
 static void append_cause(struct buffer *out, const cJSON *event)
 {
-    const char *error = text_of(event, "error"), *reason = explain(text_of(event, "reason"));
+    const char *error = error_of(event), *reason = explain(text_of(event, "reason"));
     if (error[0] == '\0' && reason[0] == '\0')
         return;
     buffer_append_string(out, ": ");

@@ -112,7 +112,7 @@ const struct job_field job_fields[] = {
     {.name = "rollout", OWN("map"), .level = 3,
      .help = "How a run [proceeds over its hosts](hosts.md#rollout)."},
     {.name = "autonomous", OWN("true or false"), .level = 3, .standard = "false",
-     FLAG("autonomous", NULL, "the host's agent runs the schedule, also without the cluster"),
+     FLAG("autonomous", NULL, "the host runs the schedule, also without the cluster; =false ends that"),
      .help = "`true`: the agent of each host [runs the schedule](autonomous.md), also without the cluster."},
     {.name = "cron_entry", OWN("text"), .level = 3,
      .help = "Of an adopted job: the id of its line in the inventory. `chronosctl cron adopt` sets it, and no edit "

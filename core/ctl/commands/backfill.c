@@ -61,8 +61,10 @@ static void show_preview(struct invocation *invocation, const cJSON *answer, con
     int shown = 0;
     buffer_appendf(out, "%" PRId64 " run%s would start", total, total == 1 ? "" : "s");
     if (left_out > 0)
-        buffer_appendf(out, "; %" PRId64 " more time%s left out: done already, or excluded by a calendar", left_out,
-                       left_out == 1 ? " is" : "s are");
+        buffer_appendf(out,
+                       "; %" PRId64
+                       " more time%s left out: done already, not reported by an absent host, or excluded by a calendar",
+                       left_out, left_out == 1 ? " is" : "s are");
     buffer_append_char(out, '\n');
     cJSON_ArrayForEach(slot, slots) {
         if (!cJSON_IsString(slot) ||
@@ -86,8 +88,9 @@ static int show_begun(struct invocation *invocation, const cJSON *answer)
     else if (id == NULL)
         buffer_append_string(
             &invocation->out,
-            "0 runs: the job has no due time in this range without a successful run. --include-done runs\n"
-            "such times again. For a job that runs after another, backfill that one, or replay its failed run.\n");
+            "0 runs: each due time in this range has a successful run, or waits for the report of an absent host\n"
+            "(see job explain). --include-done runs such times again.\n"
+            "For a job that runs after another, backfill that one, or replay its failed run.\n");
     else
         buffer_appendf(&invocation->out, "%s began: %" PRId64 " run%s; chronosctl job backfill %s shows its progress\n",
                        id != NULL ? id : "?", total, total == 1 ? "" : "s", invocation->arguments.operands[0]);

@@ -56,11 +56,11 @@ enum {
     X(JOB_DELETED, "job_deleted", "A user deleted the job.")                                                           \
     X(SHUTDOWN, "shutdown", "The node was stopped before the run ended.")                                              \
     X(TIMEOUT, "timeout", "The run took longer than timeout.")                                                         \
-    X(MISSED, "missed", "No node could run the job in time, and execute_one started only the latest run.")             \
+    X(MISSED, "missed", "The job could not run in time, and execute_one started only the latest run.")                 \
     X(CATCHUP_WINDOW, "catchup_window", "The run could not start within catchup_window.")                              \
     X(CATCHUP_LIMIT, "catchup_limit",                                                                                  \
-      "No node could run the job in time, and execute_all started only the newest catchup_limit runs.")                \
-    X(IGNORED, "ignore_missed", "No node could run the job in time, and the job ignores missed runs.")                 \
+      "The job could not run in time, and execute_all started only the newest catchup_limit runs.")                    \
+    X(IGNORED, "ignore_missed", "The job could not run in time, and the job ignores missed runs.")                     \
     X(QUEUE_FULL, "queue_full", "1,000 runs of the job were already waiting.")                                         \
     X(EXECUTOR_FAILED, "executor_failed", "The plugin that runs the job stopped on its node.")                         \
     X(RESTORED, "restored", "The cluster was restored from a snapshot, and the old cluster may have done this work.")  \
@@ -89,7 +89,7 @@ enum {
     X(SPREAD, "spread", "The host starts at its own offset within spread.")                                            \
     X(ROLLOUT, "rollout", "The rollout is paused, or other hosts come first (at_once, first).")                        \
     X(ROLLOUT_STOPPED, "rollout_stopped", "The rollout stopped, because other hosts failed (stop_after, first).")      \
-    X(NOT_REPORTED, "not_reported", "The host decides this due time by itself, and has not reported it.")              \
+    X(NOT_REPORTED, "not_reported", "The host is away or has not reported yet; it may have run the job.")              \
     X(HANDOVER, "handover", "The job waits until the hosts that had it have confirmed their last due time.")           \
     X(STOOD_DOWN, "stood_down", "The line is back in the crontab, so cron runs it.")                                   \
     X(HOST_RESTART, "host_restart", "The host restarted before the run ended.")

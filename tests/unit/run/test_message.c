@@ -85,6 +85,9 @@ static void test_sentences(void **state)
         {"\"event\":\"hosts_lost\"", "Hosts are lost"},
         {"\"event\":\"deleted\"", "a was deleted"},
         {"\"event\":\"missed\"", "a missed a run"},
+        {"\"event\":\"missed\",\"count\":2,\"reason\":\"not_reported\",\"nodes\":[\"db-1\"]",
+         "a missed 2 runs on db-1"},
+        {"\"event\":\"failed\",\"error\":\"db-1: boom\",\"nodes\":[\"db-1\"]", "a failed on db-1"},
         {"\"event\":\"missed\",\"count\":7,\"reason\":\"no_node\"", "a missed 7 runs"},
         {"\"event\":\"running_too_long\",\"status\":\"running\"", "a is still running"},
         {"\"event\":\"silent\"", "a had no success since 2026-12-24 02:00:00 UTC"},
@@ -97,6 +100,8 @@ static void test_sentences(void **state)
         assert_string_equal(get(&message, "subject"), cases[i].subject);
         if (strstr(context, "host_absent") != NULL)
             assert_non_null(strstr(get(&message, "text"), "To see the run: chronosctl run get exec_1\n"));
+        if (strstr(context, "db-1: boom") != NULL)
+            assert_string_equal(get(&message, "summary"), "a failed on db-1: boom");
         if (strstr(context, "no_node") != NULL)
             assert_string_equal(
                 get(&message, "summary"),

@@ -211,7 +211,7 @@ static void outages_pauses_and_calendars(void **state)
     expect("2027-01-15T16:00", "future", "", "The job is due then.");
     expect("2027-01-16T09:00", "future", "calendar", "Calendar: \"holidays\".");
     drop("2027-01-15T12:30:00Z", "2027-01-15T09:00:00Z", "2027-01-15T12:00:00Z", 4, REASON_MISSED);
-    expect("2027-01-15T11:00", "dropped", "missed", "No node could run the job in time");
+    expect("2027-01-15T11:00", "dropped", "missed", "The job could not run in time");
     drop("2027-01-15T15:00:00Z", "2027-01-15T13:00:00Z", "2027-01-15T15:00:00Z", 3, REASON_PAUSED);
     expect("2027-01-15T14:00", "dropped", "paused", "new disks");
     drop("2027-01-16T01:00:00Z", "2027-01-16T00:00:00Z", "2027-01-16T01:00:00Z", 2, REASON_CALENDAR);
