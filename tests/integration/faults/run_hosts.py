@@ -21,7 +21,7 @@ import check_autonomous
 import check_hosts
 import network as net
 from autonomous_jobs import AutonomousJobs, backlog
-from check_hosts import DELAYS, MISDATES, OPEN
+from check_hosts import DELAYS, MISDATES, OPEN, SILENCES
 from faults import FAULTS, KINDS, run_for
 from harness import instant, wait_for
 from host_faults import HOST_FAULTS, NO_AGENTS
@@ -39,6 +39,7 @@ HOST_FAULTS_AT_ONCE = 4
 MUST_HAPPEN = ("success", "moved", "at the limit of at_once", "past its first hosts", "skipped (rollout_stopped)", "skipped (host_absent)")
 MUST_HAPPEN_AUTONOMOUS = ("decided by the agent", "decided by the cluster", "run without a link")
 SLOW_SYNC_S = 0.2
+AWAY_S = 2  # without a link for so long, a host gets no new runs
 HEALED_S = 90  # time for every run to end after the faults
 
 
@@ -181,10 +182,13 @@ class Test:
             wait_for(lambda: self.cluster.nodes[0].status()["feature_level"] == level, f"feature level {level}", PATIENCE_S)
             wait_for(self.follow_reboots, "the rebooted hosts to be back", PATIENCE_S)
             for host in self.rng.sample(self.hosts, len(self.hosts)):
+                begin = time.time()
                 code = host.end_keeper(signal.SIGTERM)
                 assert code == 0, f"the agent of {host.name} was stopped and ended with {code}"
                 host.start()
                 host.await_link()
+                if time.time() - begin >= AWAY_S:  # on a busy machine
+                    self.faults.append({"name": "slow restart", "host": host.name, "effects": [SILENCES], "begin": begin, "end": time.time()})
         say("upgraded")
 
     def restore(self):
