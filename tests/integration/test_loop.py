@@ -306,6 +306,18 @@ def inventory(c, admin, swarm, patterns):
     c.ask("POST", "cron/release", {"all": True})
 
 
+def copies(c, admin, name, patterns):
+    path = f"jobs/autonomous-{name}"
+    made = c.ask("POST", "jobs", job(f"autonomous-{name}", executor="shell", config={"command": "true"}, autonomous=True,
+                                     placement={"hosts": patterns, "all": True})).json
+    wait_for(lambda: admin.ask("GET", path).json["copies"]["stages"].get("active") == HOSTS, "the copies", DEADLINE_S)
+    c.get(f"{path}/hosts?limit=1000", f"{path}/hosts/{name}-1", "host-jobs?limit=1000", "host-jobs?lagging=true", "cluster/status")
+    c.ask("POST", f"{path}/handover", {"force": True})
+    for action in ("import?dry_run=true", "drop"):
+        c.ask("POST", f"host-jobs/{action}", {"job": made["id"], "host": f"{name}-1"}, status=(409,))
+    c.ask("DELETE", path)
+
+
 def hosts(c, admin):
     name = f"of-{c.name}"
     fields = {"name": name, "uses": HOSTS, "for": {"team": "a"}, "tags": {f"{i:063}": "v" * 60 for i in range(LIMITS["HOST_TAGS_MAX"])}}
@@ -323,6 +335,7 @@ def hosts(c, admin):
         for action in ("pause", "resume", f"hosts/{name}-1/give-up"):
             c.ask("POST", f"executions/{run['id']}/{action}", status=(409,))
         inventory(c, admin, swarm, patterns)
+        copies(c, admin, name, patterns)
         c.ask("PATCH", f"hosts/{name}-1", {"tags": fields["tags"], "draining": True})
         c.ask("POST", f"hosts/{name}-1/replace")
         c.ask("DELETE", f"hosts/{name}-1")
