@@ -303,8 +303,8 @@ static void warn_of_schedule(struct crontab *tab, struct migrated_job *job, cons
     migration_warn_lines(tab->migration, job, tab->line, &entry->fields.remarks);
     if (entry->fields.at_boot)
         migration_warn(to, job, tab->line,
-                       "cron runs this when the machine starts; the job only runs when it is triggered. Use a systemd "
-                       "unit");
+                       "cron runs this when the machine starts; the job only runs when it is triggered. An "
+                       "autonomous job on a host can have @reboot");
     if (entry->fields.never)
         migration_warn(to, job, tab->line, "cron never starts this line: the job is disabled");
     if (entry->not_cron)
