@@ -54,6 +54,12 @@ static void replace_assigned(void *arg, const char *job)
             supervisor_cancel(held->watch, REASON_REPLACED);
 }
 
+static int64_t crontab_changed_ms(void *arg, const struct id *job)
+{
+    const struct keeper *keeper = arg;
+    return adoptions_changed_ms(keeper->adoptions, job);
+}
+
 static enum status launch(void *arg, struct supervisor_slot slot, const struct run_assignment *assignment,
                           int *ret_watch, struct error *err)
 {
@@ -84,6 +90,7 @@ enum status autonomy_open(struct keeper *keeper, struct error *err)
                                .places = places,
                                .assigned = assigned,
                                .replace_assigned = replace_assigned,
+                               .crontab_changed_ms = crontab_changed_ms,
                                .launch = launch,
                                .can_send = can_send,
                                .send = send_message};

@@ -26,8 +26,9 @@ enum {
     BACKLOG_RESULTS_WHOLE = 200, /* the newest of them are never merged */
     BACKLOG_FAILURES_WHOLE = 32, /* nor are the newest failures */
     BACKLOG_OUTPUT_MAX = 64 << 20,
-    CLOCK_WAIT_MS = 10 * 60 * 1000, /* after a boot, for a clock that is behind */
-    ORDERS_WAIT_MS = 5000,          /* after a start, for what the cluster has changed meanwhile */
+    CLOCK_WAIT_MS = 10 * 60 * 1000,  /* after a boot, for a clock that is behind */
+    ORDERS_WAIT_MS = 5000,           /* after a start, for what the cluster has changed meanwhile */
+    ADOPTED_LATE_MS = 5 * 60 * 1000, /* an adopted line still runs so late, as under Debian's cron */
 };
 
 /* What the copies need of the machine. */
@@ -42,6 +43,7 @@ struct copies_host {
     uint32_t (*places)(void *arg);                    /* for running attempts of copies */
     uint32_t (*assigned)(void *arg, const char *job); /* running attempts of the job that a node has assigned */
     void (*replace_assigned)(void *arg, const char *job);
+    int64_t (*crontab_changed_ms)(void *arg, const struct id *job); /* as adoptions_changed_ms */
     /* As supervisor_start. CONFLICT: cron has the line. */
     enum status (*launch)(void *arg, struct supervisor_slot slot, const struct run_assignment *assignment,
                           int *ret_watch, struct error *err);

@@ -162,12 +162,27 @@ static uint32_t room_of(const struct copy *copy)
     return is_catching_up && copy->job->spec.missed_policy == MISSED_POLICY_EXECUTE_ALL ? 0 : DECISION_RUNS_MAX;
 }
 
+/* Cron would have run an adopted line whenever the machine was up. So such a due time runs late, or counts as missed;
+ * only those before the boot are ignored. Before the last change of its file, cron may have had the line and run it. */
+static void act_as_cron(const struct copies *copies, const struct copy *copy, struct slot_rules *rules)
+{
+    if (copies->now_ms - copy->next_ms <= rules->misfire_threshold_ms)
+        return;
+    const int64_t up_ms = time_max(copies->now_boot_ms, 1);
+    const int64_t unchanged_ms = copies->now_ms - copies->host.crontab_changed_ms(copies->host.arg, &copy->kept.id);
+    const int64_t late_ms = time_min(ADOPTED_LATE_MS + copies->waited_ms, time_min(up_ms, unchanged_ms));
+    rules->misfire_threshold_ms = time_max(rules->misfire_threshold_ms, late_ms);
+    rules->dropped_reason = REASON_MISSED;
+    rules->window_ms = up_ms;
+    rules->expired_reason = REASON_IGNORED;
+}
+
 static void walk(struct deciding *deciding)
 {
     struct copy *copy = deciding->copy;
     const struct job_spec *spec = &copy->job->spec;
     const int64_t waited_ms = deciding->copies->waited_ms;
-    const struct slot_rules rules = {
+    struct slot_rules rules = {
         .next = next_slot,
         .refuse = refuse_slot,
         .arg = deciding,
@@ -177,6 +192,8 @@ static void walk(struct deciding *deciding)
         .dropped_reason = (uint8_t)missed_policy_reason(spec->missed_policy),
         .expired_reason = REASON_CATCHUP_WINDOW,
     };
+    if (copy->kept.is_adopted && spec->missed_policy == MISSED_POLICY_IGNORE)
+        act_as_cron(deciding->copies, copy, &rules);
     struct slot_walk slots = {.kept = NULL};
     uint32_t budget = UINT32_MAX; /* the walk limits itself: GAP_COUNT_MAX */
     if (slot_walk_begin(&slots, &rules, copy->mark_ms, deciding->copies->now_ms) && slot_walk_on(&slots, &budget))

@@ -148,7 +148,8 @@ static void describe_loss(const struct adoption *adoption, const struct place *p
 {
     (void)snprintf(out, ADOPTION_TEXT_SIZE,
                    place->unmarked != NULL ? "the line is back in %.150s, and cron runs it"
-                                           : "the marked line is gone from %.150s, so nothing runs it",
+                                           : "the marked line is gone from %.140s, so the job does not run there; "
+                                             "see chronosctl cron list and cron release",
                    adoption->path);
 }
 
@@ -194,6 +195,17 @@ void follow_file(struct adoptions *adoptions, struct adoption *adoption)
     struct error ignored; /* each start and each edit reports it */
     if (is_followed(adoption) && find_place(adoptions, adoption, &place, &ignored) == STATUS_OK)
         follow(adoptions, adoption, &place);
+}
+
+/* By the inode's time, which `cp -p` and a rename do not keep. Some file systems have only whole seconds. */
+int64_t adoptions_changed_ms(struct adoptions *adoptions, const struct id *job)
+{
+    const struct adoption *adoption = ledger_find(&adoptions->ledger, job);
+    const struct crontab *crontab = NULL;
+    struct error ignored; /* each start and each edit reports it */
+    if (adoption == NULL || load(adoptions, adoption->path, &crontab, &ignored) != STATUS_OK || crontab == NULL)
+        return adoptions_now_ms(adoptions);
+    return ((int64_t)crontab->file.status.st_ctim.tv_sec + 1) * 1000;
 }
 
 /* --- the start of an attempt --- */

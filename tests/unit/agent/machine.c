@@ -139,6 +139,12 @@ static void replace_assigned(void *arg, const char *job)
     ((struct simulated *)arg)->assigned = 0;
 }
 
+static int64_t crontab_changed_ms(void *arg, const struct id *job)
+{
+    (void)job;
+    return ((struct simulated *)arg)->crontab_changed_ms;
+}
+
 static bool can_send(void *arg)
 {
     return ((struct simulated *)arg)->is_linked;
@@ -302,6 +308,7 @@ static void open_copies(void)
                                      .places = places,
                                      .assigned = assigned,
                                      .replace_assigned = replace_assigned,
+                                     .crontab_changed_ms = crontab_changed_ms,
                                      .launch = launch,
                                      .can_send = can_send,
                                      .send = receive};

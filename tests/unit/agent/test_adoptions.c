@@ -12,6 +12,7 @@
 #include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/xattr.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/cron/handover.h"
@@ -395,6 +396,16 @@ static void a_job_stands_down_and_continues(void **state)
     expect_text(HEAD SECOND FIRST);
 }
 
+static void the_change_of_a_file_is_known_also_with_an_old_modification_time(void **state)
+{
+    struct stat file;
+    (void)state;
+    adopt_first();
+    assert_int_equal(utimensat(AT_FDCWD, at(TAB), (struct timespec[]){{1, 0}, {1, 0}}, 0), 0);
+    assert_int_equal(stat(at(TAB), &file), 0);
+    assert_int_equal(adoptions_changed_ms(adoptions, &job_1) / 1000, file.st_ctim.tv_sec + 1);
+}
+
 static void a_job_follows_its_line_into_another_file(void **state)
 {
     (void)state;
@@ -615,7 +626,7 @@ static void a_job_follows_no_marker_into_the_crontab_of_a_user(void **state)
     adopt_first();
     assert_int_equal(unlink(at(TAB)), 0);
     assert_int_equal(try_start(), STATUS_CONFLICT);
-    expect_stage(&job_1, ADOPTION_LOST, "so nothing runs it");
+    expect_stage(&job_1, ADOPTION_LOST, "so the job does not run there");
 }
 
 static void the_secrets_of_a_user_reach_no_other(void **state)
@@ -658,6 +669,7 @@ int main(void)
         CASE(a_failed_write_leaves_the_line_where_it_is),
         CASE(the_records_have_a_limit),
         CASE(a_job_stands_down_and_continues),
+        CASE(the_change_of_a_file_is_known_also_with_an_old_modification_time),
         CASE(a_job_follows_its_line_into_another_file),
         CASE(a_release_ends_only_when_the_moved_marker_is_gone),
         CASE(a_job_follows_no_marker_into_the_crontab_of_a_user),

@@ -168,6 +168,90 @@ static void test_reboot_runs_once_in_each_later_boot(void **state)
     assert_ended(1, AT(3) + 1, RUN_SUCCESS, REASON_NONE);
 }
 
+/* --- adopted lines --- */
+
+static void adopt(enum missed_policy policy)
+{
+    struct job_copy copy = job_of(1, EACH_MINUTE);
+    copy.spec.missed_policy = policy;
+    copy.cron_entry = (struct bytes){"entry", 5};
+    put(copy);
+    copy_start_after(machine.copies, copies_at(machine.copies, 0), machine.wall_ms);
+    turn();
+}
+
+static void assert_minutes(int first, int last, enum reason reason)
+{
+    for (int minute = first; minute <= last; minute++) {
+        assert_int_equal(starts_of(1, AT(minute)), reason == REASON_NONE);
+        assert_ended(1, AT(minute), reason == REASON_NONE ? RUN_SUCCESS : RUN_SKIPPED, reason);
+    }
+}
+
+static void test_an_adopted_line_runs_five_minutes_late_and_misses_older_times(void **state)
+{
+    (void)state;
+    adopt(MISSED_POLICY_IGNORE);
+    restart(10 * MINUTE);
+    turn();
+    restart(MINUTE + 20 * SECOND);
+    turn();
+    assert_minutes(1, 4, REASON_MISSED);
+    assert_minutes(5, 11, REASON_NONE);
+}
+
+static void test_an_adopted_line_ignores_the_times_before_the_boot(void **state)
+{
+    (void)state;
+    adopt(MISSED_POLICY_IGNORE);
+    reboot(3 * MINUTE + 30 * SECOND, NULL);
+    restart(MINUTE);
+    turn();
+    assert_minutes(1, 3, REASON_IGNORED);
+    assert_minutes(4, 4, REASON_NONE);
+    reboot(2 * MINUTE, NULL);
+    restart(7 * MINUTE);
+    turn();
+    assert_minutes(5, 6, REASON_IGNORED);
+    assert_minutes(7, 8, REASON_MISSED);
+    assert_minutes(9, 13, REASON_NONE);
+}
+
+static void test_a_late_line_runs_no_time_that_cron_may_have_run(void **state)
+{
+    (void)state;
+    pass(2 * MINUTE + 20 * SECOND);
+    adopt(MISSED_POLICY_IGNORE);
+    restart(MINUTE);
+    turn();
+    assert_true(machine.started_count == 1 && machine.heard_count == 1); /* none from before the adoption */
+    machine.crontab_changed_ms = AT(5) + 30 * SECOND;
+    restart(3 * MINUTE);
+    turn();
+    assert_minutes(4, 5, REASON_MISSED);
+    assert_minutes(6, 6, REASON_NONE);
+    restart(7 * MINUTE);
+    copy_set_stage(machine.copies, copies_at(machine.copies, 0), KEPT_STOOD_DOWN, "");
+    turn();
+    assert_minutes(7, 13, REASON_STOOD_DOWN);
+    copy_set_stage(machine.copies, copies_at(machine.copies, 0), KEPT_ACTIVE, "");
+    turn();
+    restart(2 * MINUTE);
+    copy_drop(machine.copies, copies_at(machine.copies, 0)); /* released meanwhile */
+    turn();
+    assert_int_equal(machine.started_count, 2);
+}
+
+static void test_an_adopted_line_with_a_policy_follows_it(void **state)
+{
+    (void)state;
+    adopt(MISSED_POLICY_EXECUTE_ONE);
+    restart(3 * MINUTE + 30 * SECOND);
+    turn();
+    assert_minutes(1, 2, REASON_MISSED);
+    assert_minutes(3, 3, REASON_NONE);
+}
+
 /* --- the clock --- */
 
 static void test_clock_set_back_as_in_cron(void **state)
@@ -657,6 +741,10 @@ int main(void)
         TEST(test_an_edit_catches_nothing_up),
         TEST(test_spread_and_jitter_survive_a_reboot),
         TEST(test_reboot_runs_once_in_each_later_boot),
+        TEST(test_an_adopted_line_runs_five_minutes_late_and_misses_older_times),
+        TEST(test_an_adopted_line_ignores_the_times_before_the_boot),
+        TEST(test_a_late_line_runs_no_time_that_cron_may_have_run),
+        TEST(test_an_adopted_line_with_a_policy_follows_it),
         TEST(test_clock_set_back_as_in_cron),
         TEST(test_a_boot_waits_for_a_clock_that_is_behind),
         TEST(test_concurrency),
