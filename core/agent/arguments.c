@@ -161,7 +161,9 @@ enum status agent_arguments_parse(int argc, char **argv, struct agent_arguments 
         return err->code;
     ret->command = command;
     for (char **at = argv + 2; *at != NULL && ret->command != AGENT_HELP; at++) {
-        bool is_flag = (*at)[0] == '-' && (*at)[1] != '\0';
+        /* The rest of a token with a line break can begin with "-", and no message may show it. */
+        bool is_flag =
+            (*at)[0] == '-' && (*at)[1] != '\0' && (ret->token[0] == '\0' || strcspn(*at, "=") < WORD_SHOWN_SIZE);
         if ((is_flag ? parse_flag(&at, ret, err) : parse_operand(*at, ret, err)) != STATUS_OK)
             return err->code;
     }

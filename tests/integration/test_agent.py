@@ -242,7 +242,7 @@ class WithOneNode(AgentCase):
         self.addCleanup(agent.close)
         used = token(self.node, uses=1)
         Agent("first").join(used).close()
-        for arguments, code, words in (([word[:-9]], 2, "cut or changed"), ([word[:50], word[50:]], 2, "several words"),
+        for arguments, code, words in (([word[:-9]], 2, "cut or changed"), ([word[:50], "-" + word[51:]], 2, "several words"),
                                        ([word, "--alow-user", "a"], 2, "did you mean --allow-user?"),
                                        ([word, "--allow-executor", "shel"], 2, "no executor shel"),
                                        ([word, "--name", "shared"], 77, "host replace"), ([word, "--name", "db"], 77, "name"),
