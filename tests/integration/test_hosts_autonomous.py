@@ -270,6 +270,33 @@ class AutonomousTest(CtlCase):
         wait_for(lambda: not self.stages(), "the host to drop both", EDIT_S)
         self.assertEqual([line[0] for line in host.files()["tasks"].splitlines()[1:]], ["#", "0"])
 
+    def test_hosts_that_adopted_after_the_backup_join_their_job(self):
+        word = token(self.node)
+        hosts = [self.enterContext(Host(f"late-{i}", True, tasks="0 4 1 1 * {user} /bin/shared\n").join(word)) for i in range(4)]
+        for host in hosts:
+            self.addCleanup(self.ask, "DELETE", f"hosts/{host.name}", status=204)
+        wait_for(lambda: sum(entry["count"] for entry in self.ask("GET", "cron/entries?host=late-*")["entries"]) == 4, "the inventories")
+        self.ctl("cron", "adopt", "--all", "--hosts", "late-0", "--yes")
+        shared, = self.ask("GET", "jobs")["jobs"]
+        snapshot = self.snapshot()
+        self.ctl("cron", "adopt", "--all", "--yes")
+        files = [host.files() for host in hosts]
+        self.restore(snapshot)
+        wait_for(lambda: sorted(self.stages().values()) == ["active"] + 3 * ["unknown"], "the hosts to list their jobs")
+        wait_for(lambda: [group["count"] for entry in self.ask("GET", "cron/entries?reason=unknown")["entries"] for group in entry["groups"]
+                          if group["status"] == "adoptable"] == [3], "the inventories with the markers")
+        self.assertIn("Adopted 1 line", self.out("cron", "adopt", "--all", "--hosts", "late-1", "--yes"))
+        self.ctl("host", "import", shared["name"], "--dry-run")
+        self.assertEqual(len(self.stages("stage=unknown")), 2)
+        self.ctl("host", "import", shared["name"], "--yes")
+        self.settle(shared["name"], 4)
+        self.assertEqual((self.job(shared["name"])["version"], [host.files() for host in hosts]), (shared["version"], files))
+        self.ctl("job", "disable", shared["name"])
+        self.settle(shared["name"], 4)
+        self.ctl("job", "delete", shared["name"])
+        wait_for(lambda: not self.stages(), "the hosts to drop the job", EDIT_S)
+        self.assertNotIn("#chronos", str([host.files() for host in hosts]))
+
 
 if __name__ == "__main__":
     unittest.main()

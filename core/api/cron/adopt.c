@@ -49,7 +49,7 @@ static enum status judge_lines(struct cron_request *r, struct plan *plan, bool *
     const size_t front = covered.size;
     for (size_t i = 0; i < ITEM_COUNT(r->lines, struct line) && status == STATUS_OK; i++) {
         struct line *line = &ITEMS(r->lines, struct line)[i];
-        if (line->status == LINE_ADOPTABLE)
+        if (line->status == LINE_ADOPTABLE && line->reason == NULL) /* an unknown copy has its room */
             status = check_room(r, line);
         *ret_has_work = *ret_has_work || line->status <= LINE_STOOD_DOWN;
         if (line->status > LINE_ADOPTED)

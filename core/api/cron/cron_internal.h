@@ -94,6 +94,7 @@ struct cron_request {
     struct cron_entry entry; /* the present one */
     struct id entry_id;
     struct id job, marked_job; /* that has its id; that a host has adopted it as. Zero: none */
+    int64_t job_updated_ms;    /* of `job` */
     struct id compared_job;    /* with the present entry; zero: none yet */
     uint32_t job_line;         /* offset in `line_texts`: what that job runs; 0: the same as the entry */
     struct buffer listed;      /* of the route */

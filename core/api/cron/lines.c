@@ -145,6 +145,18 @@ static bool is_of_other_file(const struct cron_request *r, const struct copy_row
     return !is_followed && copy->source.path[0] != '\0' && strcmp(copy->source.path, place->path) != 0;
 }
 
+/* The host runs a job for the line, and a restore has lost that. */
+static void take_unknown(const struct cron_request *r, const struct copy_row *copy, bool is_marked, struct line *line)
+{
+    if (!is_marked || !copy->is_adopted || id_compare(&copy->job, &r->job) != 0 ||
+        copy->held.updated_ms > r->job_updated_ms)
+        return;
+    line->status = LINE_ADOPTABLE;
+    explain(line, "unknown",
+            "the host runs the job, but the cluster does not know that, so no change of the job reaches it",
+            "chronosctl cron adopt or host import attaches the host to the job");
+}
+
 static enum status add_line(struct cron_request *r, struct cron_host *host)
 {
     struct line line = {.host = host, .request = r};
@@ -162,6 +174,8 @@ static enum status add_line(struct cron_request *r, struct cron_host *host)
     if (status == STATUS_OK && copy.stage != COPY_DROPPED && !(is_marked && is_of_other_file(r, &copy, &place))) {
         take_copy(r, &copy, &line);
         r->marked_job = *job;
+        if (copy.stage == COPY_UNKNOWN)
+            take_unknown(r, &copy, is_marked, &line);
         if (is_marked && copy.stage == COPY_ACTIVE)
             status = cron_judge_edits(r, job, &line);
     } else if (is_marked) {
@@ -182,14 +196,24 @@ static void clear_lines(struct cron_request *r)
     r->lines.size = r->line_texts.size = 0; /* a failure stays */
 }
 
-enum status cron_lines_of_entry(struct cron_request *r)
+static enum status load_job(struct cron_request *r)
 {
     char id[ID_TEXT_SIZE];
+    struct job_row row;
+    id_format(CRON_ENTRY_PREFIX, &r->entry_id, id);
+    enum status status = state_find_adopted_job(r->view, id, &r->job, r->err);
+    if (status == STATUS_OK)
+        status = state_get_job(r->view, &r->job, &row, r->err);
+    r->job_updated_ms = status == STATUS_OK ? row.updated_ms : 0;
+    return or_none(status);
+}
+
+enum status cron_lines_of_entry(struct cron_request *r)
+{
     uint32_t serial = 0;
     clear_lines(r);
     r->job = r->marked_job = r->compared_job = (struct id){{0}};
-    id_format(CRON_ENTRY_PREFIX, &r->entry_id, id);
-    enum status status = or_none(state_find_adopted_job(r->view, id, &r->job, r->err));
+    enum status status = load_job(r);
     while (status == STATUS_OK &&
            (status = state_next_host_of_entry(r->view, &r->entry_id, &serial, r->err)) == STATUS_OK) {
         struct cron_host *host = host_of(r, serial);

@@ -130,6 +130,7 @@ static enum status build_drop(struct host_change *change, struct state_view *vie
 struct import {
     struct operation *operation;
     cJSON *body;
+    struct id attached; /* the job that the copy joins; zero: none */
     bool is_dry, has_asked, is_storing;
     uint64_t until_ns; /* monotonic */
     struct http_token token;
@@ -175,7 +176,7 @@ static void store(struct import *import, const struct id *job, enum http_method 
     struct http_request request = {.method = method,
                                    .peer = import->has_peer ? peer : NULL,
                                    .path = {path, strlen(path)},
-                                   .query = {query, strlen(query)},
+                                   .query = {query, method != METHOD_GET ? strlen(query) : 0},
                                    .body = text};
     memcpy(request.request_id, operation->request_id, sizeof request.request_id);
     if (!subrequest_expect(&operation->api->subrequests, on_stored, import, &import->token)) {
@@ -209,7 +210,11 @@ static enum status write_job(const struct import *import, const struct copy_docu
     return out->failed == STATUS_OK ? STATUS_OK : error_set(err, out->failed, "out of memory");
 }
 
-/* The request that stores the job. NOT_READY: the host has not sent the document yet. */
+static const char not_placed[] =
+    "the cluster has this job, but not for this host; change its placement, or end the copy with chronosctl host drop";
+
+/* The request that stores the job; GET: it stays as it is, and the copy joins it. NOT_READY: the host has not sent the
+ * document yet. */
 static enum status plan_request(const struct import *import, struct state_view *view, const struct copy_row *copy,
                                 enum http_method *ret, struct buffer *out, struct error *err)
 {
@@ -221,6 +226,10 @@ static enum status plan_request(const struct import *import, struct state_view *
     *ret = status == STATUS_NOT_FOUND               ? METHOD_POST
            : copy->held.updated_ms > row.updated_ms ? METHOD_PUT
                                                     : METHOD_PATCH;
+    if (*ret == METHOD_PATCH && copy->stage == COPY_UNKNOWN) {
+        *ret = METHOD_GET;
+        return copy->is_adopted ? STATUS_OK : error_set(err, STATUS_CONFLICT, "%s", not_placed);
+    }
     if (*ret == METHOD_PATCH) { /* the cluster's version is not older, and any new version takes over the copies */
         buffer_append_string(out, "{}");
         return STATUS_OK;
@@ -235,10 +244,35 @@ static void go_on(struct operation *operation);
 
 static void on_asked(struct operation *operation, const struct outcome *outcome)
 {
+    struct import *import = operation->data;
     struct error err;
-    if (operation_check(outcome, "the copy has changed meanwhile; try again", &err) == STATUS_OK)
+    if (outcome->status == STATUS_OK && outcome->result.status == STATUS_INVALID)
+        operation_refuse_as(operation, STATUS_CONFLICT, not_placed);
+    else if (operation_check(outcome, "the copy has changed meanwhile; try again", &err) != STATUS_OK)
+        operation_refuse(operation, &err);
+    else if (id_is_zero(&import->attached))
         go_on(operation);
     else
+        store(import, &import->attached, METHOD_GET, (struct bytes){"", 0});
+}
+
+/* An adoption of a line that the host has adopted already changes nothing in its crontab. */
+static void attach(struct import *import, const struct copy_row *copy, const struct host_row *host)
+{
+    struct operation *operation = import->operation;
+    struct buffer *command = api_scratch(operation->api, ENTRY_SIZE_MAX);
+    char id[ID_TEXT_SIZE], after[HOST_NAME_TEXT_SIZE + 16];
+    struct error err;
+    import->attached = copy->job;
+    id_format(JOB_ID_PREFIX, &copy->job, id);
+    (void)snprintf(after, sizeof after, "{\"hosts\":[\"%s\"]}", host->name); /* fits, and names need no escapes */
+    operation->origin.audit = audit_describe_new(operation->api, "cron.adopt",
+                                                 &(struct audit_target){.type = "job", .id = id, .name = copy->name},
+                                                 (struct bytes){after, strlen(after)});
+    copy_adopt_encode(&(struct copy_adoption){copy->job, copy->host, copy->source}, 1, command);
+    if (command->failed != STATUS_OK)
+        operation_refuse_as(operation, STATUS_NO_MEMORY, "out of memory");
+    else if (operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(command), &err) != STATUS_OK)
         operation_refuse(operation, &err);
 }
 
@@ -291,6 +325,8 @@ static void go_on(struct operation *operation)
     state_view_end(&view);
     if (errors.count > 0)
         operation_refuse_fields(operation, STATUS_INVALID, &errors);
+    else if (status == STATUS_OK && method == METHOD_GET && !import->is_dry)
+        attach(import, &copy, &host);
     else if (status == STATUS_OK)
         store(import, &copy.job, method, buffer_bytes(&text));
     else if (status != STATUS_NOT_READY || await_document(import, &copy, &host, &err) != STATUS_OK)

@@ -4,13 +4,14 @@
 
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/copies.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
 
-typedef int (*copy_action)(struct invocation *invocation, const cJSON *copy);
+typedef int (*copy_action)(struct invocation *invocation, const cJSON *copies, const cJSON *copy);
 
 static bool is_named(const cJSON *copy, const char *job)
 {
@@ -77,7 +78,7 @@ static int for_each_chosen(struct invocation *invocation, bool once_for_job, cop
         if (member_string(copy, "job_id") == NULL || member_string(copy, "host") == NULL ||
             !is_chosen(arguments, copy) || (once_for_job && !is_newest(copies, copy)))
             continue;
-        const int one = action(invocation, copy);
+        const int one = action(invocation, copies, copy);
         code = code == EXIT_CODE_OK ? one : code;
         if (one == EXIT_CODE_UNREACHABLE)
             break;
@@ -129,10 +130,11 @@ static int preview(struct invocation *invocation, const cJSON *copy)
     return code == EXIT_CODE_OK ? invocation_print(invocation) : code;
 }
 
-static int confirm(void)
+static int confirm(const cJSON *copy)
 {
     if (isatty(STDIN_FILENO) != 1)
         return complain_usage("nothing was changed: without a terminal to ask on, --yes imports the job");
+    complain(NULL, "this is for the copy of the host %s", member_string(copy, "host"));
     if (prompt_confirm("Import this job?"))
         return EXIT_CODE_OK;
     complain(NULL, "the job was not imported");
@@ -157,7 +159,7 @@ static int import_one(struct invocation *invocation, const cJSON *copy)
     if (arguments_switch(&invocation->arguments, "yes", false))
         code = fetch_quietly(invocation, copy);
     else if ((code = preview(invocation, copy)) == EXIT_CODE_OK)
-        code = confirm();
+        code = confirm(copy);
     if (code != EXIT_CODE_OK || (code = send_import(invocation, copy, false, &job)) != EXIT_CODE_OK)
         return code;
     show_warnings(member_string(job, "name"), cJSON_GetObjectItemCaseSensitive(job, "warnings"));
@@ -166,20 +168,38 @@ static int import_one(struct invocation *invocation, const cJSON *copy)
     return code;
 }
 
+/* A new job takes all its copies. An adopted job that the cluster has takes only those that are imported. */
+static int import_job(struct invocation *invocation, const cJSON *copies, const cJSON *newest)
+{
+    const char *id = member_string(newest, "job_id");
+    cJSON *before = copies_peek_at_job(invocation, id);
+    const bool needs_each =
+        member_string(before, "cron_entry") != NULL && !arguments_switch(&invocation->arguments, "dry-run", false);
+    const cJSON *copy;
+    cJSON_Delete(before);
+    int code = import_one(invocation, newest);
+    cJSON_ArrayForEach(copy, copies)
+        if (code == EXIT_CODE_OK && needs_each && copy != newest && member_is(copy, "job_id", id) &&
+            member_is(copy, "stage", "unknown") && member_string(copy, "host") != NULL)
+            code = import_one(invocation, copy);
+    return code;
+}
+
 static int run_host_import(struct invocation *invocation)
 {
     if (arguments_has(&invocation->arguments, "name") && invocation->arguments.operand_count != 1)
         return complain_usage("--name goes with one job");
-    return for_each_chosen(invocation, true, import_one);
+    return for_each_chosen(invocation, true, import_job);
 }
 
 /* --- drop --- */
 
-static int drop_one(struct invocation *invocation, const cJSON *copy)
+static int drop_one(struct invocation *invocation, const cJSON *copies, const cJSON *copy)
 {
     const bool keeps_line = arguments_switch(&invocation->arguments, "keep-cron-line", false);
     const char *name = member_string(copy, member_string(copy, "job_name") != NULL ? "job_name" : "job_id");
     cJSON *answer = NULL;
+    (void)copies;
     int code = send_choice(invocation, "/api/v1/host-jobs/drop", copy, "keep_cron_line", cJSON_CreateBool(keeps_line),
                            &answer);
     if (code == EXIT_CODE_OK && (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)) {
