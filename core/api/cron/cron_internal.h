@@ -49,6 +49,7 @@ struct line {
     const char *reason, *detail, *remedy; /* static, or NULL */
     uint32_t text, path;                  /* offsets in `line_texts`; `text` replaces `detail` */
     uint32_t number;
+    bool is_stopped; /* its job is disabled, so nothing runs it */
     uint8_t digest[CRON_DIGEST_SIZE];
     const struct cron_request *request; /* for qsort */
 };
@@ -95,9 +96,10 @@ struct cron_request {
     struct id entry_id;
     struct id job, marked_job; /* that has its id; that a host has adopted it as. Zero: none */
     int64_t job_updated_ms;    /* of `job` */
-    struct id compared_job;    /* with the present entry; zero: none yet */
-    uint32_t job_line;         /* offset in `line_texts`: what that job runs; 0: the same as the entry */
-    struct buffer listed;      /* of the route */
+    bool is_job_disabled;
+    struct id compared_job; /* with the present entry; zero: none yet */
+    uint32_t job_line;      /* offset in `line_texts`: what that job runs; 0: the same as the entry */
+    struct buffer listed;   /* of the route */
     struct buffer out;
     struct json_writer w;
     /* Its orders: */

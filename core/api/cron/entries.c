@@ -70,7 +70,15 @@ static void write_description(struct json_writer *w, const struct schedule *sche
     buffer_deinit(&words);
 }
 
-/* There are none if this node lacks the zone. */
+static bool is_stopped(const struct cron_request *r)
+{
+    for (size_t i = 0; i < ITEM_COUNT(r->lines, struct line); i++)
+        if (!ITEMS(r->lines, struct line)[i].is_stopped)
+            return false;
+    return r->lines.size > 0;
+}
+
+/* There are none if this node lacks the zone, or if no host runs the entry. */
 static void write_next(struct cron_request *r)
 {
     const struct cron_entry *entry = &r->entry;
@@ -78,12 +86,13 @@ static void write_next(struct cron_request *r)
     const struct zone *zone;
     struct schedule *schedule = NULL;
     struct error ignored;
+    const int times = is_stopped(r) ? 0 : NEXT_TIMES;
     int64_t at_ms = r->now_ms;
     json_key(&r->w, "next");
     json_array_begin(&r->w);
     if (entry->schedule_count > 0 && zone_table_get(r->zones, entry->zone, &zone, &ignored) == STATUS_OK &&
         schedule_parse(entry->schedules, entry->schedule_count, zone, options, at_ms, &schedule, &ignored) == STATUS_OK)
-        for (int i = 0; i < NEXT_TIMES && schedule_next(schedule, at_ms, &at_ms); i++)
+        for (int i = 0; i < times && schedule_next(schedule, at_ms, &at_ms); i++)
             json_time(&r->w, at_ms);
     json_array_end(&r->w);
     write_description(&r->w, schedule);

@@ -157,6 +157,15 @@ static void take_unknown(const struct cron_request *r, const struct copy_row *co
             "chronosctl cron adopt or host import attaches the host to the job");
 }
 
+/* An adoption would stop a line that cron runs. Lists go on showing why an earlier one has failed. */
+static void judge_disabled(const struct cron_request *r, struct line *line)
+{
+    const bool is_retry = line->status <= LINE_STOOD_DOWN && r->route == &cron_adopt;
+    if (line->reason == NULL && (line->status == LINE_ADOPTABLE || is_retry))
+        cron_block_line(line, "disabled", "the job of the line is disabled, so the line would stop running",
+                        "chronosctl job enable, and then adopt the line");
+}
+
 static enum status add_line(struct cron_request *r, struct cron_host *host)
 {
     struct line line = {.host = host, .request = r};
@@ -174,6 +183,7 @@ static enum status add_line(struct cron_request *r, struct cron_host *host)
     if (status == STATUS_OK && copy.stage != COPY_DROPPED && !(is_marked && is_of_other_file(r, &copy, &place))) {
         take_copy(r, &copy, &line);
         r->marked_job = *job;
+        line.is_stopped = copy.stage == COPY_ACTIVE && r->is_job_disabled && id_compare(job, &r->job) == 0;
         if (copy.stage == COPY_UNKNOWN)
             take_unknown(r, &copy, is_marked, &line);
         if (is_marked && copy.stage == COPY_ACTIVE)
@@ -187,6 +197,8 @@ static enum status add_line(struct cron_request *r, struct cron_host *host)
     } else if (r->entry.kind != CRON_KIND_CRONTAB || r->entry.schedule_count != 1) {
         cron_block_line(&line, "inexact", "no job has the same schedule", NULL);
     }
+    if (r->is_job_disabled)
+        judge_disabled(r, &line);
     buffer_append(&r->lines, &line, sizeof line);
     return or_none(status);
 }
@@ -204,6 +216,7 @@ static enum status load_job(struct cron_request *r)
     enum status status = state_find_adopted_job(r->view, id, &r->job, r->err);
     if (status == STATUS_OK)
         status = state_get_job(r->view, &r->job, &row, r->err);
+    r->is_job_disabled = status == STATUS_OK && !row.enabled;
     r->job_updated_ms = status == STATUS_OK ? row.updated_ms : 0;
     return or_none(status);
 }
