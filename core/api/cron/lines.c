@@ -149,8 +149,12 @@ static bool is_of_other_file(const struct cron_request *r, const struct copy_row
 static void take_unknown(const struct cron_request *r, const struct copy_row *copy, bool is_marked, struct line *line)
 {
     if (!is_marked || !copy->is_adopted || id_compare(&copy->job, &r->job) != 0 ||
-        copy->held.updated_ms > r->job_updated_ms)
+        copy->held.updated_ms > r->job_updated_ms) {
+        cron_block_line(
+            line, "unknown", "a job that the cluster has lost in a restore holds the line",
+            "chronosctl host import keeps that job; or host drop gives the line back to cron, and then cron adopt takes it");
         return;
+    }
     line->status = LINE_ADOPTABLE;
     explain(line, "unknown",
             "the host runs the job, but the cluster does not know that, so no change of the job reaches it",

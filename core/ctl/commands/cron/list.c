@@ -13,11 +13,12 @@ enum { TWINS_SHOWN_MAX = 10, TWIN_HOSTS_WIDTH = 40 };
 
 /* --- list --- */
 
-/* For a blocked or edited group, the reason says more than the status. */
+/* For a blocked, edited or unknown group, the reason says more than the status. */
 static const char *word_of(const cJSON *group)
 {
-    return text_of_member(group,
-                          member_is(group, "status", "blocked") || cron_group_is_edited(group) ? "reason" : "status");
+    const bool has_reason =
+        member_is(group, "status", "blocked") || member_is(group, "reason", "unknown") || cron_group_is_edited(group);
+    return text_of_member(group, has_reason ? "reason" : "status");
 }
 
 static int64_t count_word(const cJSON *from, const cJSON *end, const char *word)
@@ -142,6 +143,7 @@ static int entry_table(struct invocation *invocation, const cJSON *entries)
     int code = invocation_table(invocation, &table);
     say_twins(invocation, entries);
     cron_say_edits(invocation, entries);
+    cron_say_unknown(invocation, entries);
     cron_say_doubles(invocation, entries);
     if (code == EXIT_CODE_OK)
         code = invocation_print(invocation);

@@ -12,9 +12,10 @@ bool cron_group_is_edited(const cJSON *group)
     return member_is(group, "reason", "edited") || member_is(group, "reason", "job_edited");
 }
 
-static void say_edit(struct invocation *invocation, const cJSON *entry, const cJSON *group)
+static void say_group(struct invocation *invocation, const cJSON *entry, const cJSON *group)
 {
-    const bool is_by_hand = member_is(group, "reason", "edited");
+    const bool is_by_hand = member_is(group, "reason", "edited"), is_bad = !member_is(group, "reason", "job_edited");
+    const char *cause = is_by_hand ? "the crontab was edited; " : is_bad ? "" : "the job was edited; ";
     char id[CRON_SHORT_ID_SIZE];
     struct host_set hosts;
     struct buffer names;
@@ -22,10 +23,10 @@ static void say_edit(struct invocation *invocation, const cJSON *entry, const cJ
     buffer_init(&names, OUT_BYTES_MAX);
     host_set_add_group(&hosts, group);
     host_set_append(&hosts, member_int(group, "count", 0), HOSTS_WIDTH, &names);
-    cron_say(invocation, is_by_hand ? CELL_BAD : CELL_PLAIN, "%s on %s: the %s was edited; %s",
-             cron_short_id(text_of_member(entry, "id"), id), names.size > 0 ? names.data : "",
-             is_by_hand ? "crontab" : "job", text_of_member(group, "detail"));
-    if (is_by_hand)
+    cron_say(invocation, is_bad ? CELL_BAD : CELL_PLAIN, "%s on %s: %s%s",
+             cron_short_id(text_of_member(entry, "id"), id), names.size > 0 ? names.data : "", cause,
+             text_of_member(group, "detail"));
+    if (is_bad)
         cron_say(invocation, CELL_PLAIN, "  Remedy: %s.", text_of_member(group, "remedy"));
     buffer_deinit(&names);
     host_set_deinit(&hosts);
@@ -40,10 +41,22 @@ void cron_say_edits(struct invocation *invocation, const cJSON *entries)
             if (!cron_group_is_edited(group))
                 continue;
             if (count++ < EDITS_SHOWN_MAX || arguments_has(&invocation->arguments, "wide"))
-                say_edit(invocation, entry, group);
+                say_group(invocation, entry, group);
             else if (count == EDITS_SHOWN_MAX + 1)
                 cron_say(invocation, CELL_BUSY, "--wide explains the other edits");
         }
+}
+
+void cron_say_unknown(struct invocation *invocation, const cJSON *entries)
+{
+    const cJSON *entry, *group;
+    int count = 0;
+    cJSON_ArrayForEach(entry, entries)
+        FOR_EACH_IN(group, entry, "groups")
+            if (member_is(group, "reason", "unknown") && count++ < EDITS_SHOWN_MAX)
+                say_group(invocation, entry, group);
+    if (count > 0)
+        cron_say(invocation, CELL_PLAIN, "chronosctl host jobs --unknown lists these jobs.");
 }
 
 /* --- lines that run twice --- */

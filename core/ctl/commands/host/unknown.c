@@ -106,11 +106,26 @@ static int send_choice(struct invocation *invocation, const char *path, const cJ
 
 /* --- import --- */
 
+static bool is_name_taken(struct invocation *invocation, const cJSON *copy)
+{
+    const char *name = member_string(copy, "job_name");
+    cJSON *job = name != NULL ? copies_peek_at_job(invocation, name) : NULL;
+    const bool is_taken = member_string(job, "id") != NULL && !member_is(job, "id", member_string(copy, "job_id"));
+    cJSON_Delete(job);
+    return is_taken;
+}
+
 static int send_import(struct invocation *invocation, const cJSON *copy, bool is_dry, cJSON **ret)
 {
     const char *name = arguments_text(&invocation->arguments, "name");
-    return send_choice(invocation, is_dry ? "/api/v1/host-jobs/import?dry_run=true" : "/api/v1/host-jobs/import", copy,
-                       "name", name != NULL ? cJSON_CreateString(name) : NULL, ret);
+    const int code =
+        send_choice(invocation, is_dry ? "/api/v1/host-jobs/import?dry_run=true" : "/api/v1/host-jobs/import", copy,
+                    "name", name != NULL ? cJSON_CreateString(name) : NULL, ret);
+    if (code == EXIT_CODE_REFUSED && name == NULL && is_name_taken(invocation, copy))
+        complain(
+            NULL,
+            "--name imports the job under another name; or delete the other job first, or end this one with chronosctl host drop");
+    return code;
 }
 
 /* The document comes from a host, and can name other hosts and secrets. So a person reads it first. */
