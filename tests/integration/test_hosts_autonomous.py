@@ -273,7 +273,7 @@ class AutonomousTest(CtlCase):
         self.ctl("host", "import", kept["name"], "--yes")
         self.settle(kept["name"], 1)
         self.assertEqual((self.job(kept["id"])["cron_entry"], host.files()["tasks"].count("#chronos:")), (kept["cron_entry"], 2))
-        self.ctl("host", "drop", back["name"])
+        self.assertIn("goes back to cron", self.out("host", "drop", back["name"]))
         self.ctl("job", "delete", kept["name"], "--keep-cron-line")
         wait_for(lambda: not self.stages(), "the host to drop both", EDIT_S)
         self.assertEqual([line[0] for line in host.files()["tasks"].splitlines()[1:]], ["#", "0"])

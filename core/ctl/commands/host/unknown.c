@@ -225,6 +225,9 @@ static int drop_one(struct invocation *invocation, const cJSON *copies, const cJ
         buffer_append_string(&invocation->out,
                              member_is(copy, "stage", "newer") ? " gets the cluster's version of " : " drops ");
         text_append_safe(&invocation->out, name, strlen(name), TEXT_ONE_LINE);
+        if (member_true(copy, "adopted") && member_is(copy, "stage", "unknown"))
+            buffer_append_string(&invocation->out, keeps_line ? "; its line stays a comment, and nothing runs it"
+                                                              : "; its line goes back to cron, which runs it again");
         buffer_append_char(&invocation->out, '\n');
     }
     cJSON_Delete(answer);
