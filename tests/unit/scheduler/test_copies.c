@@ -310,6 +310,21 @@ static void a_copy_outlives_its_job_until_the_drop(void **state)
     }
 }
 
+static void a_confirmation_between_a_deletion_and_its_step_keeps_the_drop(void **state)
+{
+    struct world *w = *state;
+    const struct job_spec spec = create(w, autonomous_job("a", "web-1", false));
+    struct buffer command = command_buffer();
+    take(w, &spec, 1);
+    put(w, &spec);
+    job_delete_encode(&(struct job_delete){.id = spec.id}, &command);
+    OK(world_apply(w, &command).status);
+    OK(confirm(
+        w, (struct copy_confirmation){.job = spec.id, .host = 1, .stage = COPY_ACTIVE, .held = {2, w->f->now_ms, 7}}));
+    world_pass(w, SECOND);
+    assert_stage(w, spec, 1, COPY_DROPPING);
+}
+
 static void apply_refuses_what_an_agent_cannot_do_alone(void **state)
 {
     struct world *w = *state;
@@ -538,6 +553,7 @@ int main(void)
         CASE(outdated_and_absurd_confirmations_do_no_harm),
         CASE(a_released_job_goes_with_its_last_copy),
         CASE(a_copy_outlives_its_job_until_the_drop),
+        CASE(a_confirmation_between_a_deletion_and_its_step_keeps_the_drop),
         CASE(apply_refuses_what_an_agent_cannot_do_alone),
         CASE(an_unknown_copy_stays_until_it_is_imported_or_dropped),
         CASE(after_a_restore_a_newer_copy_stays_until_an_edit),

@@ -158,6 +158,8 @@ static enum status confirm_gone(struct pair *p, const struct copy_confirmation *
 /* Only a restore lets an agent have a later edit. A clock that was set back gives no higher version. */
 static bool is_newer(const struct pair *p, const struct copy_row *copy, const struct copy_held *held)
 {
+    if (!p->j.exists && copy->epoch < p->j.all.dropped_epoch) /* the job is deleted, and no step has reached the row */
+        return false;
     return held->updated_ms > later_of(p->j.updated_ms, copy->ordered_ms) && held->version >= p->j.spec.version;
 }
 
