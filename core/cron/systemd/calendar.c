@@ -195,7 +195,7 @@ static const char *without_shorthand(const char *text)
         {" monthly ", "*-1"},
         {" quarterly ", "1,4,7,10-1"},
         {" semiannually semi-annually biannually bi-annually ", "1,7-1"},
-        {" yearly annually anually ", "1-1"},
+        {" yearly annually ", "1-1"},
     };
     const size_t size = strcspn(text, " ");
     for (size_t i = 0; i < sizeof words / sizeof *words && text[size] == '\0'; i++)

@@ -238,7 +238,7 @@ static void append_copies(const struct invocation *invocation, const cJSON *atte
     if (member_int(stages, "stood_down", 0) > 0)
         buffer_append_string(&text, ". Cron runs the lines that stood down");
     if (member_int(stages, "unknown", 0) > 0)
-        buffer_append_string(&text, ". The hosts still run the unknown jobs");
+        buffer_append_string(&text, ". Their hosts continue to run unknown jobs");
     append_line(invocation, out, "Copies:", copies_need_attention(counts) ? CELL_BAD : CELL_PLAIN, &text);
     buffer_deinit(&text);
 }
