@@ -63,8 +63,12 @@ static void compare_days(const char *text)
 
 static void parse_and_use(const char *const *texts, size_t count, const struct zone *zone, uint8_t choice)
 {
-    struct schedule_options options = {(enum dst_gap)(choice & 1), (enum dst_overlap)((choice >> 1) % 3),
-                                       (enum day_match)((choice >> 3) % 3), NULL, (choice & 32) != 0};
+    struct schedule_options options = {(enum dst_gap)(choice & 1),
+                                       (enum dst_overlap)((choice >> 1) % 3),
+                                       (enum day_match)((choice >> 3) % 3),
+                                       NULL,
+                                       (choice & 32) != 0,
+                                       true};
     struct schedule *schedule = NULL;
     struct error err = {0};
     if (schedule_parse(texts, count, zone, options, now_ms, &schedule, &err) == STATUS_OK) {
