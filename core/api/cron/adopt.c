@@ -212,5 +212,6 @@ const struct cron_route cron_adopt = {.query = (const char *const[]){"dry_run", 
                                       .fields = (const char *const[]){"entries", "user", "search", "digest", NULL},
                                       .read = read_plan,
                                       .action = "cron.adopt",
+                                      .adopts = true,
                                       .encode = encode,
                                       .reads_again = true};

@@ -121,6 +121,7 @@ struct cron_route {
     const char *action;
     void (*encode)(const struct cron_request *r, const struct cron_order *order, struct buffer *out);
     bool reads_again; /* the answer has the state afterwards */
+    bool adopts;
 };
 extern const struct cron_route cron_list, cron_get, cron_notes, cron_jobs, cron_adopt, cron_release;
 

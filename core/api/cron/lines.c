@@ -164,7 +164,7 @@ static void take_unknown(const struct cron_request *r, const struct copy_row *co
 /* An adoption would stop a line that cron runs. Lists go on showing why an earlier one has failed. */
 static void judge_disabled(const struct cron_request *r, struct line *line)
 {
-    const bool is_retry = line->status <= LINE_STOOD_DOWN && r->route == &cron_adopt;
+    const bool is_retry = line->status <= LINE_STOOD_DOWN && r->route->adopts;
     if (line->reason == NULL && (line->status == LINE_ADOPTABLE || is_retry))
         cron_block_line(line, "disabled", "the job of the line is disabled, so the line would stop running",
                         "chronosctl job enable, and then adopt the line");

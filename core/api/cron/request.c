@@ -100,7 +100,7 @@ static enum status read_body(struct cron_request *r, struct bytes text, struct f
         read_text(&body, "digest", r->digest, sizeof r->digest);
         if (field_bool(&body, "all", false) == (field_get(&body, r->route->list) != NULL))
             field_refuse(&body, r->route->list, "give either this list or \"all\": true");
-        if (r->route == &cron_adopt && !r->is_dry && r->digest[0] == '\0')
+        if (r->route->adopts && !r->is_dry && r->digest[0] == '\0')
             field_refuse(&body, "digest", "is required; the same request with ?dry_run=true gives it");
     }
     cJSON_Delete(json);
