@@ -201,8 +201,6 @@ must_use enum status cron_list_entries(struct cron_request *r);
 void cron_add_orders(struct cron_request *r, struct cron_order order, enum line_status last);
 /* Reads the state, gives the orders if there are any, and answers. */
 void cron_read(struct operation *operation);
-void cron_answer(struct operation *operation);
-void cron_give_orders(struct operation *operation);
 void cron_on_ordered(struct operation *operation, const struct outcome *outcome);
 
 #endif

@@ -39,6 +39,8 @@ static struct cron_order *present_order(const struct cron_request *r)
     return has_one ? &ITEMS(r->orders, struct cron_order)[r->order_at] : NULL;
 }
 
+static void give_orders(struct operation *operation);
+
 /* --- a new job --- */
 
 /* Its orders follow each other. `job` NULL: they are left out. */
@@ -74,7 +76,7 @@ static void on_created(void *arg, const struct http_response *response)
         take_job(r, &job);
     } else if (response->status >= 500 || response->status == 401) {
         (void)error_set(&r->failure, response->status == 401 ? STATUS_UNAUTHENTICATED : STATUS_OUTCOME_UNKNOWN,
-                        "%s; the request can be repeated", text_of(answer, "detail")); /* cron_give_orders sends it */
+                        "%s; the request can be repeated", text_of(answer, "detail")); /* give_orders sends it */
     } else {
         const char *detail = text_of(answer, "detail");
         memcpy(refused.text, detail, utf8_cut(detail, strlen(detail), sizeof refused.text - 1));
@@ -82,7 +84,7 @@ static void on_created(void *arg, const struct http_response *response)
         take_job(r, NULL);
     }
     cJSON_Delete(answer);
-    operation_yield(operation, cron_give_orders);
+    operation_yield(operation, give_orders);
 }
 
 static void create_job(struct operation *operation, const char *document)
@@ -91,7 +93,7 @@ static void create_job(struct operation *operation, const char *document)
     struct cron_request *r = operation->data;
     r->is_creating = subrequest_expect(&r->api->subrequests, on_created, operation, &r->creation);
     if (!r->is_creating) {
-        operation_retry_later(operation, cron_give_orders);
+        operation_retry_later(operation, give_orders);
         return;
     }
     struct http_request request = {.method = METHOD_POST,
@@ -156,10 +158,17 @@ void cron_on_ordered(struct operation *operation, const struct outcome *outcome)
         operation_refuse_as(operation, STATUS_TOO_MANY,
                             "the hosts or the cluster have as many copies as they can have");
     else
-        cron_give_orders(operation);
+        give_orders(operation);
 }
 
-void cron_give_orders(struct operation *operation)
+static void send_answer(struct operation *operation)
+{
+    struct cron_request *r = operation->data;
+    answer_json(operation->api, operation->token, 200, &r->out, NULL);
+    operation_end(operation);
+}
+
+static void give_orders(struct operation *operation)
 {
     struct cron_request *r = operation->data;
     const struct cron_order *order = present_order(r);
@@ -167,18 +176,11 @@ void cron_give_orders(struct operation *operation)
     if (r->failure.code != STATUS_OK)
         operation_refuse(operation, &r->failure);
     else if (order == NULL)
-        (r->route->reads_again ? cron_read : cron_answer)(operation);
+        (r->route->reads_again ? cron_read : send_answer)(operation);
     else if (id_is_zero(&order->job))
         create_job(operation, cron_text_at(&r->order_texts, order->document));
     else
         propose(operation, order);
-}
-
-void cron_answer(struct operation *operation)
-{
-    struct cron_request *r = operation->data;
-    answer_json(operation->api, operation->token, 200, &r->out, NULL);
-    operation_end(operation);
 }
 
 static void on_read(struct operation *operation, enum status status, const struct error *err)
@@ -187,9 +189,9 @@ static void on_read(struct operation *operation, enum status status, const struc
     if (status != STATUS_OK)
         operation_refuse(operation, err);
     else if (r->orders.size == 0 || r->has_ordered)
-        cron_answer(operation);
+        send_answer(operation);
     else
-        cron_give_orders(operation);
+        give_orders(operation);
 }
 
 void cron_read(struct operation *operation)
