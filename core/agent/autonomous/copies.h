@@ -7,7 +7,7 @@
  *   store.c       the files; record.c has their bytes              reports.c   messages to and from a node
  *   autonomy.c    joins all this to the keeper and the crontabs
  *
- * Changes reach the disk in copies_work, before a command starts and before a node hears of them. */
+ * Changes reach the disk in copies_work, before a command starts and before they are reported to a node. */
 #ifndef CHRONOS_AGENT_AUTONOMOUS_COPIES_H
 #define CHRONOS_AGENT_AUTONOMOUS_COPIES_H
 
@@ -106,8 +106,8 @@ uint64_t copies_generation(const struct copies *copies); /* grows when a copy ar
 void copy_start_after(struct copies *copies, struct kept_copy *kept, int64_t after_ms);
 void copy_set_stage(struct copies *copies, struct kept_copy *kept, enum kept_stage stage, const char *text);
 void copy_order(struct copies *copies, struct kept_copy *kept, enum kept_order order); /* as DROP does */
-/* Running commands continue; unless the job allows overlaps, a node hears of the drop when they have ended. The newest
- * due times that have not started are left to the next decider. */
+/* Running commands continue; unless the job allows overlaps, the agent confirms the drop when they have ended. The
+ * newest due times that have not started are left to the next decider. */
 void copy_drop(struct copies *copies, struct kept_copy *kept);
 /* Erases a DROPPED copy with its results. False: it has another stage, runs, or is not on disk yet. */
 bool copy_forget(struct copies *copies, struct kept_copy *kept);

@@ -71,14 +71,6 @@ void inventory_key(const struct keeper *keeper, uint8_t out[CRON_KEY_SIZE])
 
 /* --- the child --- */
 
-static bool write_all(const void *data, size_t size)
-{
-    for (ssize_t written = 0; size > 0; data = (const char *)data + written, size -= (size_t)written)
-        if ((written = write(ANSWER_FD, data, size)) < 0)
-            return false;
-    return true;
-}
-
 static bool allows_user(const void *users, const char *user)
 {
     return allowed_has(users, user);
@@ -117,7 +109,8 @@ static bool look(const struct keeper *keeper, bool must_read)
     answer.size = bytes.size;
     if (bytes.size > 0)
         link_digest(bytes.data, bytes.size, answer.digest);
-    return write_all(&answer, sizeof answer) && write_all(bytes.data, bytes.size);
+    return fd_write_all(ANSWER_FD, (struct bytes){&answer, sizeof answer}) &&
+           fd_write_all(ANSWER_FD, (struct bytes){bytes.data, bytes.size});
 }
 
 /* --- the keeper --- */

@@ -106,17 +106,6 @@ static bool copy_attributes(int from, int to)
     return size >= 0 || errno == ENOTSUP;
 }
 
-static bool write_all(int fd, struct bytes text)
-{
-    for (size_t done = 0; done < text.size;) {
-        const ssize_t size = write(fd, (const char *)text.data + done, text.size - done);
-        if (size < 0)
-            return false;
-        done += (size_t)size;
-    }
-    return true;
-}
-
 /* Cron compares whole seconds. */
 static bool set_new_time(int fd, const struct stat *old)
 {
@@ -130,7 +119,7 @@ static enum status write_draft(const struct replacement *replacement, struct fil
     const struct stat *old = &replacement->old->status;
     (void)unlinkat(files->folder, DRAFT, 0); /* of a crash */
     files->draft = openat(files->folder, DRAFT, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (files->draft < 0 || !write_all(files->draft, replacement->text))
+    if (files->draft < 0 || !fd_write_all(files->draft, replacement->text))
         return failed("write the new file", err);
     if (fchown(files->draft, old->st_uid, old->st_gid) != 0 || !copy_attributes(files->old, files->draft) ||
         fchmod(files->draft, old->st_mode & 07777) != 0 || !set_new_time(files->draft, old))
