@@ -131,6 +131,11 @@ enum {
     JOB_LOCKS_MAX = 8,
     JOB_NOTIFIERS_MAX = 8,
     JOB_VARIABLES_MAX = 100, /* that one job names */
+    JOB_PARAMS_MAX = 64,
+    JOB_OUTPUTS_MAX = 64,
+    JOB_VALUE_USES_MAX = 256, /* different parameters and outputs that the config of one job refers to */
+    PARAM_CHOICES_MAX = 256,
+    PARAM_PATTERN_MAX = 256, /* bytes */
     VARIABLES_MAX = 10000,
     SECRET_KEYS_MAX = 8, /* in secrets.key_file; two are enough for key rotation */
     LOCKS_MAX = 1000,    /* with a capacity of their own */

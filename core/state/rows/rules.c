@@ -44,6 +44,17 @@ static const struct member_field rule_fields[] = {
     INT(40, job_rules, spread_ms),
     INT(41, job_rules, is_autonomous),
     TEXTS(42, job_rules, cron_entry),
+    BYTES(43, job_rules, params),
+    TEXTS(44, job_rules, param_names),
+    TEXTS(45, job_rules, outputs),
+    TEXTS(46, job_rules, value_uses),
+    BYTES(47, job_rules, skip_exit_codes),
+    INT(48, job_rules, approval_role),
+    INT(49, job_rules, approval_timeout_ms),
+    INT(50, job_rules, approval_others_only),
+    INT(51, job_rules, calls_group_rate),
+    INT(52, job_rules, calls_group_period_ms),
+    INT(53, job_rules, calls_group_max_concurrent),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),         BYTES(2, run_extras, backfill),       INT(3, run_extras, no_dependents),

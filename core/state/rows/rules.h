@@ -43,6 +43,17 @@ struct job_rules {
     int64_t first, spread_ms;
     int64_t is_autonomous;   /* 1: the agents decide its due times (state/copies/rows.h) */
     struct bytes cron_entry; /* one text: the id of the entry that it has adopted; empty: none */
+    /* Level 3, of pipelines and calls. The declarations of parameters are in the document. */
+    struct bytes params;      /* values (values.h): the defaults */
+    struct bytes param_names; /* texts: all parameters that it declares, also those without a default */
+    struct bytes outputs;     /* texts: the outputs that it declares */
+    struct bytes value_uses;  /* texts: what its config refers to: "NAME" of a parameter, "JOBID.NAME" of an output */
+    struct bytes skip_exit_codes; /* a byte for each, ascending */
+    int64_t approval_role;        /* the weakest enum role that may approve; 0: runs need no approval */
+    int64_t approval_timeout_ms;  /* 0: a run waits without limit */
+    int64_t approval_others_only; /* 1: not the person who triggered the round */
+    int64_t calls_group_rate, calls_group_period_ms; /* each group starts at most so many calls in this time */
+    int64_t calls_group_max_concurrent;
     /* Of a notifier: */
     int64_t tells;         /* a bit for each enum job_event */
     int64_t tells_repeats; /* 1: of each failure, not only of the first in a row */
