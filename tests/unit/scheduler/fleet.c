@@ -262,7 +262,7 @@ struct host_join join_of(uint32_t number, const char *secret)
     return join;
 }
 
-static struct host_presence presence_of(const struct world *w, uint32_t host, enum presence_kind kind)
+struct host_presence presence_of(const struct world *w, uint32_t host, enum presence_kind kind)
 {
     struct host_presence item = {.kind = kind, .host = host, .link = 1, .node = "n1", .session = (int64_t)w->session};
     store_le32(item.public_key, host);

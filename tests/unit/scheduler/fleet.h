@@ -52,6 +52,7 @@ void world_pass(struct world *w, int64_t ms);
 
 struct host_join join_of(uint32_t number, const char *secret); /* "web-NUMBER"; NULL: a local join */
 void world_add_hosts(struct world *w, uint32_t count);         /* they are up */
+struct host_presence presence_of(const struct world *w, uint32_t host, enum presence_kind kind);
 enum status world_presence(struct world *w, uint32_t host, enum presence_kind kind);
 enum status world_edit_host(struct world *w, struct host_edit edit);
 

@@ -235,6 +235,33 @@ static void after_a_handover_an_awaited_host_gets_its_run(void **state)
     assert_round(&s, 1, RUN_SUCCESS, "");
 }
 
+/* The host boots from an old copy of its disk. */
+static void a_started_run_that_its_agent_gives_back_is_lost(void **state)
+{
+    struct scene s = scene_begin(*state, hourly_job("web-1", false));
+    struct job_spec spec = s.w->jobs[s.serial];
+    struct copy_confirmation copy = {
+        .job = s.job, .host = 1, .stage = COPY_ACTIVE, .held = {1, job_of(s.w, &s.job).updated_ms, 1}};
+    struct host_presence up = presence_of(s.w, 1, PRESENCE_UP);
+    struct buffer command = command_buffer();
+    assert_int_equal(confirm(s.w, copy), STATUS_OK);
+    pass_to(&s, 1);
+    assert_int_equal(tell(&s, attempt_of(&s, DUE_STARTED, 1, 1, RUN_PENDING)), STATUS_OK);
+    spec.rules.is_autonomous = 0;
+    assert_int_equal(put_spec(s.w, spec), STATUS_OK);
+    set_presence(s.w, 1, PRESENCE_LOST);
+    scene_pass(&s, SECOND);
+    up.incarnation.bytes[0]++;
+    host_presence_encode(&up, 1, &command);
+    assert_int_equal(world_apply(s.w, &command).status, STATUS_OK);
+    copy.stage = COPY_DROPPED;
+    copy.last_due_ms = due_of(&s, 1) - 1;
+    assert_int_equal(confirm(s.w, copy), STATUS_OK);
+    scene_pass(&s, 0);
+    assert_round(&s, 1, RUN_LOST, "host_restart");
+    assert_int_equal(s.w->sent_count, 0);
+}
+
 static void a_backfill_leaves_out_reported_successes(void **state)
 {
     struct scene s = scene_begin(*state, hourly_job("*", true));
@@ -439,6 +466,7 @@ int main(void)
         CASE(impossible_reports_change_nothing),
         CASE(a_deleted_job_leaves_no_rows_and_its_run_ends),
         CASE(after_a_handover_an_awaited_host_gets_its_run),
+        CASE(a_started_run_that_its_agent_gives_back_is_lost),
         CASE(a_backfill_leaves_out_reported_successes),
         CASE(late_results_start_dependents_within_their_window),
         CASE(the_dependents_of_a_burst_all_run),

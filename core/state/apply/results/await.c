@@ -88,6 +88,18 @@ static bool follow_started(struct rollout *r, struct host_run *run, const struct
     return true;
 }
 
+/* The agent has started this due time and has given it back all the same, so its disk has lost the attempt. */
+static enum status end_if_forgotten(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    struct copy_row copy;
+    if (run->phase != HOST_AWAITED || run->attempt == 0 || !host->is_up)
+        return STATUS_OK;
+    const enum status status = state_get_copy(&r->view, &r->plan.id, run->host, &copy, r->a->err);
+    if (!status && !copy_covers(&copy, r->row.scheduled_ms))
+        host_run_write_off(r, run, REASON_HOST_RESTART);
+    return or_absent(status);
+}
+
 /* Under `replace`, for a run that the cluster assigns. */
 static enum status make_way(struct rollout *r, struct host_run *run)
 {
@@ -221,6 +233,8 @@ enum status host_run_await(struct rollout *r, struct host_run *run, const struct
         status = follow_agent(r, run, host);
         if (!status)
             status = limit_wait(r, run, host);
+        if (!status)
+            status = end_if_forgotten(r, run, host);
     } else if (decider == DECIDER_NONE) {
         status = leave_out(r, run, ret);
     } else if (run->is_autonomous) { /* the agent has given the job back before this time */
