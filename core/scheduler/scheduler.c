@@ -147,6 +147,7 @@ static void set_mark(struct scheduler *s, struct job *job, const struct job_mark
     job->mark_ms = marks->mark_ms;
     job->last_run_ms = marks->last_run_ms;
     job->disabled_itself = (marks->flags & MARKS_DISABLED_ITSELF) != 0;
+    job->has_dependents = (marks->flags & MARKS_HAS_DEPENDENTS) != 0;
     if (marks->active < job->active && job->rules != NULL && s->events.count > 0)
         s->events_ms = INT64_MIN; /* an event may have waited for the end of its runs */
     job->active = marks->active;

@@ -113,6 +113,7 @@ struct job {
     bool start_is_awaited : 1; /* runs of it in scheduler.retries wait until a node has started another one */
     bool awaits_handover : 1;  /* MARKS_AWAITS_HANDOVER */
     bool fails_with_node : 1;  /* on_node_loss: fail */
+    bool has_dependents : 1;   /* MARKS_HAS_DEPENDENTS */
 };
 static_assert(sizeof(struct job) <= 112, "with 1,000,000 jobs, memory matters");
 
@@ -354,6 +355,7 @@ struct scheduler {
     struct pending_event *first_event, *last_event; /* those that are no messages, by key */
     int64_t events_ms;                              /* when the oldest message is due; INT64_MAX: none waits */
     struct heap warnings, silences;
+    struct offers *offers; /* offers.c; NULL: there were none yet */
     int64_t led_since_ms; /* a stamp: its first turn as leader; 0: that is still to come */
     /* outage.c */
     uint32_t awaited; /* runs that wait for a ping */
