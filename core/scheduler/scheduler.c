@@ -359,6 +359,7 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
         fleet_change(s, change);
         break;
     case CHANGE_HOST_SETUP:
+    case CHANGE_CALLS:
     case CHANGE_HOST_RUN:
     case CHANGE_DROPPED:
     case CHANGE_PLUGIN:

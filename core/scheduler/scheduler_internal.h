@@ -356,7 +356,7 @@ struct scheduler {
     int64_t events_ms;                              /* when the oldest message is due; INT64_MAX: none waits */
     struct heap warnings, silences;
     struct offers *offers; /* offers.c; NULL: there were none yet */
-    int64_t led_since_ms; /* a stamp: its first turn as leader; 0: that is still to come */
+    int64_t led_since_ms;  /* a stamp: its first turn as leader; 0: that is still to come */
     /* outage.c */
     uint32_t awaited; /* runs that wait for a ping */
     bool must_extend; /* some may wait for less than their extended_ms */
@@ -365,6 +365,9 @@ struct scheduler {
     struct heap looks;
     struct holds holds;
     struct fleet *fleet; /* hosts_internal.h */
+    /* calls.c */
+    struct map calls;       /* by serial */
+    struct heap call_turns; /* those whose next call only waits for its time */
     /* Retention. */
     bool sweeping, sweep_in_flight;
     struct id sweep_from;
@@ -582,6 +585,15 @@ must_use enum status backfill_changed(struct scheduler *s, struct bytes change);
 void backfills_clear(struct scheduler *s);
 void backfills_propose(struct scheduler *s, int64_t now_ms);
 void backfill_release(struct scheduler *s, const struct id *id);
+
+/* calls.c */
+void calls_init(struct scheduler *s);
+void calls_deinit(struct scheduler *s);
+must_use enum status calls_load(struct scheduler *s, struct state_view *view, struct error *err);
+must_use enum status calls_changed(struct scheduler *s, uint64_t serial, struct bytes row);
+void calls_follow_job(struct scheduler *s, uint64_t serial); /* it was edited or deleted, or has fewer runs */
+void calls_propose(struct scheduler *s, int64_t now_ms);
+void calls_release(struct scheduler *s, uint64_t serial);
 
 /* runs.c: the next action for each open run */
 void run_list_push(struct run_list *list, struct run *run);

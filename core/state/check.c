@@ -252,9 +252,9 @@ static void check_hosts(struct check *c, struct bytes key, struct bytes row)
 {
     enum state_table table;
     struct fleet_key needed;
-    const bool needs = c->table == STATE_INVENTORY ? inventory_row_needs(key, &table, &needed)
-                       : c->table == STATE_COPIES  ? copies_row_needs(key, row, &table, &needed)
-                                                   : hosts_row_needs(c->table, key, row, &table, &needed);
+    const bool needs = c->table != STATE_COPIES ? hosts_row_needs(c->table, key, row, &table, &needed)
+                       : is_inventory_key(key)  ? inventory_row_needs(key, &table, &needed)
+                                                : copies_row_needs(key, row, &table, &needed);
     if (needs && !is_there(c, table, FLEET_BYTES(needed)))
         PROBLEM(c, key, "the row of %s that it needs is not there", state_table_name(table));
 }
@@ -320,10 +320,10 @@ static void check_relations(struct check *c, struct bytes key, struct bytes row)
     case STATE_FLEET:
     case STATE_ROLLOUTS:
     case STATE_HOST_RUNS:
-    case STATE_INVENTORY:
     case STATE_COPIES:
         check_hosts(c, key, row);
         return;
+    case STATE_CALLS:
     case STATE_RESOURCES:
     case STATE_EVENTS:
     case STATE_EXECUTIONS: /* their jobs may be deleted */

@@ -285,7 +285,9 @@ enum status state_check_row(enum state_table table, struct bytes key, struct byt
     };
     static_assert(sizeof checks / sizeof checks[0] == STATE_HOSTS, "each table has its check");
     assert(table < STATE_TABLE_COUNT);
-    if (table == STATE_INVENTORY)
+    if (table == STATE_CALLS)
+        return error_set(err, STATUS_CORRUPT, "this version of Chronos knows no such row");
+    if (table == STATE_INVENTORY && is_inventory_key(key))
         return inventory_check_row(key, row, err);
     if (table == STATE_COPIES)
         return copies_check_row(key, row, err);

@@ -63,6 +63,8 @@ enum command_type {
     COMMAND_HANDOVER = 45,
     COMMAND_DUE_REPORT = 46,
     COMMAND_INVENTORY = 47,
+    COMMAND_CALLS = 48, /* this one and the next: state/calls/calls.h */
+    COMMAND_CALLS_TAKE = 49,
 };
 enum {
     COMMAND_FORMAT = 1,

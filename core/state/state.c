@@ -47,7 +47,7 @@ static const struct {
     [STATE_ROLLOUTS] = {"rollouts", 0},
     [STATE_HOST_RUNS] = {"host_runs", CHRONOS_TABLE_SMALL_ROWS},
     [STATE_COPIES] = {"copies", 0},
-    [STATE_INVENTORY] = {"inventory", 0},
+    [STATE_CALLS] = {"calls", 0},
 };
 
 static_assert((int)STATE_TABLE_COUNT <= (int)STORE_TABLES_MIN, "every backend has space for them");

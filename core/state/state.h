@@ -89,6 +89,7 @@ enum state_change_kind {
     /* host, `execution` = id of the job, serial (0: the job is deleted or unknown), `row` = struct copy_row, encoded;
      * empty: it is deleted */
     CHANGE_COPY,
+    CHANGE_CALLS, /* serial, `row` = struct call_counts, encoded; empty: the job has no calls */
 };
 struct state_change {
     enum state_change_kind kind;
@@ -250,8 +251,9 @@ enum state_table {
     STATE_ROLLOUTS,
     STATE_HOST_RUNS,
     STATE_COPIES, /* state/copies/read.h */
-    STATE_INVENTORY,
+    STATE_CALLS,  /* state/calls/calls.h */
     STATE_TABLE_COUNT,
+    STATE_INVENTORY = STATE_COPIES,         /* the first byte of a key tells them apart */
     STATE_TABLES_RELEASED = STATE_RESOURCES /* those of feature level 1 */
 };
 const char *state_table_name(enum state_table table);

@@ -135,6 +135,9 @@ static enum status dispatch(struct apply *a, enum command_type type)
 
     case COMMAND_INVENTORY:
         return apply_inventory(a);
+    case COMMAND_CALLS:
+    case COMMAND_CALLS_TAKE:
+        break;
     }
     return error_set(a->err, STATUS_NOT_IMPLEMENTED,
                      "the command has type %u, written by a newer version of Chronos; skipping it would let the "

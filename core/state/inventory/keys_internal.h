@@ -1,4 +1,5 @@
-/* Keys and rows of the table `inventory`, and the command that changes it. Numbers are on disk: append only. */
+/* Keys and rows of inventories, which share the table `copies`, and the command that changes them. Numbers are on
+ * disk: append only. */
 #ifndef CHRONOS_STATE_INVENTORY_KEYS_INTERNAL_H
 #define CHRONOS_STATE_INVENTORY_KEYS_INTERNAL_H
 
@@ -7,15 +8,19 @@
 
 /* Key = u8 kind and the parts below. Each row begins with the format byte. */
 enum inventory_kind {
-    INVENTORY_HEAD = 1, /* host; struct inventory_head */
-    INVENTORY_NOTES,    /* host; the bytes */
-    INVENTORY_ENTRY,    /* id; the bytes */
-    INVENTORY_COUNT,    /* id; number row: the hosts that have it */
-    INVENTORY_PLACES,   /* host, id; u32 size of the entry, then the places as blobs */
-    INVENTORY_USE,      /* id, host; number row: 0 */
-    INVENTORY_GONE,     /* host: it is removed, and its entries are not freed yet; number row: 0 */
+    INVENTORY_HEAD = 64, /* host; struct inventory_head */
+    INVENTORY_NOTES,     /* host; the bytes */
+    INVENTORY_ENTRY,     /* id; the bytes */
+    INVENTORY_COUNT,     /* id; number row: the hosts that have it */
+    INVENTORY_PLACES,    /* host, id; u32 size of the entry, then the places as blobs */
+    INVENTORY_USE,       /* id, host; number row: 0 */
+    INVENTORY_GONE,      /* host: it is removed, and its entries are not freed yet; number row: 0 */
     INVENTORY_KIND_END
 };
+static inline bool is_inventory_key(struct bytes key) /* of the table `copies` */
+{
+    return key.size > 0 && *(const uint8_t *)key.data >= INVENTORY_HEAD;
+}
 enum { PLACES_FRONT_SIZE = 5 };
 
 /* `host` 0 and `id` NULL are left out, so that the key can be the front of others. */

@@ -53,7 +53,7 @@ enum status inventory_check_row(struct bytes key, struct bytes row, struct error
     const uint8_t kind = key.size > 0 ? *(const uint8_t *)key.data : 0;
     struct inventory_head head;
     uint32_t number;
-    if (kind > 0 && kind < INVENTORY_KIND_END && key.size == sizes[kind]) {
+    if (kind < INVENTORY_KIND_END && key.size == sizes[kind]) {
         if (kind == INVENTORY_HEAD)
             return head_decode(row, &head, err);
         if (kind == INVENTORY_COUNT || kind == INVENTORY_USE || kind == INVENTORY_GONE)

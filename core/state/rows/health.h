@@ -55,6 +55,7 @@ struct health_row {
         int64_t since_ms;
         char why[ERROR_TEXT_SIZE];
     } held;
+    int64_t failed_calls; /* they keep TROUBLE_FAILED set */
 };
 /* The troubles that open no alert. A restore makes most jobs miss a time at once, and a person has asked for it. */
 int64_t health_untold(const struct health_row *row);

@@ -36,7 +36,8 @@ enum {
     X(SCHEDULE, "schedule")                                                                                            \
     X(MANUAL, "manual")                                                                                                \
     X(CATCHUP, "catchup")                                                                                              \
-    X(BACKFILL, "backfill") X(DEPENDENCY, "dependency") X(REPLAY, "replay") X(NOTIFICATION, "notification")
+    X(BACKFILL, "backfill")                                                                                            \
+    X(DEPENDENCY, "dependency") X(REPLAY, "replay") X(NOTIFICATION, "notification") X(CALL, "call")
 /* Why a run has its status, or why a due time did not run, with a sentence for users. */
 #define REASON_TABLE(X)                                                                                                \
     X(NONE, "", "")                                                                                                    \

@@ -47,6 +47,7 @@ static const struct member_field health_fields[] = {
     INT(24, health_row, silent.since_ms),
     INT(25, health_row, held.since_ms),
     STRING(26, health_row, held.why),
+    INT(27, health_row, failed_calls),
 };
 static const struct member_field alert_fields[] = {
     INT(1, alert_row, delivered.troubles),

@@ -63,7 +63,8 @@ static const struct member_field extra_fields[] = {
     BYTES(10, run_extras, link),         BYTES(11, run_extras, reported_tail), INT(12, run_extras, ping_rid),
     ID(15, run_extras, round),           INT(16, run_extras, round_flags),     BYTES(17, run_extras, alerts),
     INT(18, run_extras, fencing_number), INT(19, run_extras, on_hosts),        TEXTS(20, run_extras, host),
-    BYTES(21, run_extras, host_counts),
+    BYTES(21, run_extras, host_counts),  BYTES(40, run_extras, call),          ID(41, run_extras, call_id),
+    INT(42, run_extras, call_losses),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),

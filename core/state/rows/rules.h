@@ -99,6 +99,9 @@ struct run_extras {
     int64_t on_hosts;         /* ON_...: it has a rollout (state/hosts/rollout.h), and never a node; 0: on a node */
     struct bytes host;        /* ON_ONE_HOST: one text: the host of its newest attempt, or the one that it waits for */
     struct bytes host_counts; /* ON_ALL_HOSTS: a u32 for each status of a host run, then `paused` and `stopped` */
+    struct bytes call;        /* of a call: two texts, its key and its group */
+    struct id call_id;        /* the same for all runs of the call */
+    int64_t call_losses;      /* earlier runs of the call that were lost */
 };
 enum { ON_ONE_HOST = 1, ON_ALL_HOSTS = 2 };
 enum { WARNED_AT_LEVEL_2 = 1, WARNED_AS_SLOW = 2 /* it counts in the job's row of `health` */ };
