@@ -287,8 +287,9 @@ struct backfill_row {
         left_out; /* a bit for each due time of the schedule, from the lowest bit of the first byte: it gets no run */
     /* Feature level 3: a restore has ended it at this time; 0: it is running. */
     int64_t stopped_ms;
-    int64_t resume_ms; /* then: the runs of all earlier due times had ended in the snapshot */
-    int64_t with_done; /* level 3: 1: it repeats what a host has reported as a success */
+    int64_t resume_ms;   /* then: the runs of all earlier due times had ended in the snapshot */
+    int64_t with_done;   /* level 3: 1: it repeats what a host has reported as a success */
+    struct bytes params; /* level 3: values (values.h) that each of its runs is given */
 };
 void backfill_row_encode(const struct backfill_row *row, struct buffer *out);
 must_use enum status backfill_row_decode(struct bytes row, struct backfill_row *ret, struct error *err);
