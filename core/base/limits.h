@@ -189,8 +189,9 @@ enum {
     /* Runs. */
     ATTEMPTS_MAX = 100,
     TAKEOVERS_MAX = 3,
-    ATTEMPTS_KEPT = 10,  /* attempts in the history of one run; the middle ones are dropped */
-    RUN_ERROR_MAX = 512, /* bytes of a run's error message */
+    ATTEMPTS_KEPT = 10,          /* attempts in the history of one run; the middle ones are dropped */
+    APPROVAL_COMMENT_MAX = 1000, /* bytes */
+    RUN_ERROR_MAX = 512,         /* bytes of a run's error message */
     /* Bytes of the shortest secret that is masked in output, and of all secrets of a run with their encodings. */
     RUN_SECRET_MIN = 6,
     RUN_SECRETS_BYTES_MAX = 32 << 20,

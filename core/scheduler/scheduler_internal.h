@@ -113,6 +113,7 @@ struct job {
     bool start_is_awaited : 1; /* runs of it in scheduler.retries wait until a node has started another one */
     bool awaits_handover : 1;  /* MARKS_AWAITS_HANDOVER */
     bool fails_with_node : 1;  /* on_node_loss: fail */
+    bool asks : 1;             /* runs wait for approval; `active` and `waiting` leave them out */
     bool has_dependents : 1;   /* MARKS_HAS_DEPENDENTS */
 };
 static_assert(sizeof(struct job) <= 112, "with 1,000,000 jobs, memory matters");
@@ -189,11 +190,12 @@ struct run {
     bool home_gone; /* `pinned`, but the node is unknown */
     bool in_flight;
     uint8_t reason;
-    bool is_warned;       /* as in open_run */
-    bool keeps_turn;      /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
-    bool is_in_turn;      /* `list` is that of a run_queue */
-    bool is_ruled : 1;    /* has a struct ruled_run */
-    bool lacks_place : 1; /* in the last pass of the gate its locks were free, but no place was */
+    bool is_warned;        /* as in open_run */
+    bool keeps_turn;       /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
+    bool is_in_turn;       /* `list` is that of a run_queue */
+    bool has_approval : 1; /* it waits for one or has got it, so catchup_window does not end it */
+    bool is_ruled : 1;     /* has a struct ruled_run */
+    bool lacks_place : 1;  /* in the last pass of the gate its locks were free, but no place was */
 };
 
 /* What only runs of jobs with rules need. */

@@ -65,6 +65,7 @@ enum command_type {
     COMMAND_INVENTORY = 47,
     COMMAND_CALLS = 48, /* this one and the next: state/calls/calls.h */
     COMMAND_CALLS_TAKE = 49,
+    COMMAND_APPROVE = 50, /* state/approval.h */
 };
 enum {
     COMMAND_FORMAT = 1,

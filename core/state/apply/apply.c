@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "state/apply/apply_internal.h"
+#include "state/apply/approval.h"
 #include "state/apply/copies/copies.h"
 #include "state/level.h"
 #include "state/inventory/apply_internal.h"
@@ -135,6 +136,8 @@ static enum status dispatch(struct apply *a, enum command_type type)
 
     case COMMAND_INVENTORY:
         return apply_inventory(a);
+    case COMMAND_APPROVE:
+        return a->is_level_3 ? apply_approve(a) : apply_malformed(a);
     case COMMAND_CALLS:
     case COMMAND_CALLS_TAKE:
         break;

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/apply/apply_internal.h"
+#include "state/apply/approval.h"
 #include "state/rows/recall.h"
 
 /* --- the other runs to consider --- */
@@ -47,7 +47,7 @@ static enum status count_lane(struct apply *a, uint64_t serial, struct lane *lan
         status = peek_open(a, execution, &run);
         bool is_elsewhere =
             lane->node[0] != '\0' && run.pinned && run.node[0] != '\0' && strcmp(run.node, lane->node) != 0;
-        if (status || is_elsewhere)
+        if (status || is_elsewhere || run.phase == PHASE_APPROVAL)
             continue;
         lane->active++;
         lane->waiting += run.phase == PHASE_WAITING;
@@ -75,7 +75,9 @@ static enum status pinned_lane(struct apply *a, uint64_t serial, const char *nod
 
 static struct lane whole_job(const struct job_marks *marks)
 {
-    return (struct lane){.active = marks->active, .waiting = marks->waiting, .waiting_run = marks->waiting_run};
+    return (struct lane){.active = marks->active - marks->asking,
+                         .waiting = marks->waiting - marks->asking,
+                         .waiting_run = marks->waiting_run};
 }
 
 enum status lane_is_free(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
@@ -360,6 +362,51 @@ static enum status judge_round(struct apply *a, const struct job_spec *spec, str
     return status;
 }
 
+/* --- runs with approval --- */
+
+static enum status begin_asking(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                struct open_run *run, bool force, bool is_on_hosts)
+{
+    bool is_sibling = false;
+    enum status status = approval_is_asked(a, run, &is_sibling);
+    if (status || (!is_sibling && marks->waiting >= JOB_WAITING_MAX))
+        return status ? status : begin_skipped(a, marks, run, REASON_QUEUE_FULL, NULL);
+    run->extras.approval = (struct run_approval){.state = APPROVAL_WAITING, .is_forced = force};
+    if (is_on_hosts && (status = rollout_create(a, spec, run, force)) != STATUS_OK)
+        return status;
+    marks->active++;
+    marks->waiting++;
+    marks->asking++;
+    marks->newest = run->execution;
+    return approval_ask(a, spec, run, !is_sibling);
+}
+
+enum status admit_approved(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run)
+{
+    struct lane lane = whole_job(marks);
+    enum status status = STATUS_OK;
+    if (run->pinned && run->node[0] != '\0') {
+        lane = (struct lane){.active = 0};
+        memcpy(lane.node, run->node, sizeof lane.node);
+        status = count_lane(a, run->serial, &lane);
+    }
+    const bool starts = run->extras.approval.is_forced || run->extras.on_hosts == ON_ALL_HOSTS ||
+                        lane.active < (spec->concurrency == CONCURRENCY_ALLOW ? concurrent_max(spec) : 1);
+    run->phase = starts ? PHASE_READY : PHASE_WAITING;
+    run->reason = !starts ? REASON_WAITING : spec->rules.locks.size > 0 ? REASON_LOCK : REASON_NONE;
+    run->created_ms = a->now_ms;
+    run->next_attempt_ms = 0;
+    marks->waiting -= starts;
+    return status;
+}
+
+/* A due time is forced only if its host has decided it, under a version of the job that was autonomous. */
+static bool needs_approval(const struct job_spec *spec, const struct open_run *run, bool force)
+{
+    return spec->rules.approval_role != 0 &&
+           !(force && (run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP));
+}
+
 enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
                       bool force, const struct placement_node *node)
 {
@@ -371,6 +418,8 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     const bool is_on_hosts =
         a->is_level_3 && spec->rules.hosts.size > 0 && !run->pinned && spec->rules.ping_grace_ms == 0;
     const bool is_forced = force;
+    if (a->is_level_3 && needs_approval(spec, run, force))
+        return begin_asking(a, spec, marks, run, force, is_on_hosts);
     if (is_on_hosts && (spec->rules.on_all_hosts || spec->rules.is_autonomous)) {
         status = judge_round(a, spec, marks, run, force, &skipped_as);
         if (status || skipped_as != REASON_NONE)

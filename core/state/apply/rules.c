@@ -154,7 +154,8 @@ enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks
         struct id execution = a->state->open_runs[i].execution;
         struct open_run run;
         status = need_open(a, &execution, &run);
-        if (status || !is_skipped_for(a, &run, reason) || (only_queued && run.phase != PHASE_WAITING))
+        if (status || !is_skipped_for(a, &run, reason) ||
+            (only_queued && run.phase != PHASE_WAITING && run.phase != PHASE_APPROVAL))
             continue;
         status = skip_or_recall(a, &run, marks, reason);
     }

@@ -1,6 +1,7 @@
 /* ASSIGN, CANCEL, CLOSE, NODE_UP: runs get a node, lose it, and end. */
 #include <string.h>
 
+#include "state/apply/approval.h"
 #include "state/apply/rounds/rounds_internal.h"
 #include "state/rows/recall.h"
 
@@ -47,8 +48,8 @@ static void note_times(const struct apply *a, struct job_marks *marks, const str
 
 static enum status leave_open(struct apply *a, const struct open_run *run, struct job_marks *marks)
 {
-    bool waited = run->phase == PHASE_WAITING;
-    if (marks->active == 0 || (waited && marks->waiting == 0)) {
+    const bool asked = run->phase == PHASE_APPROVAL, waited = asked || run->phase == PHASE_WAITING;
+    if (marks->active == 0 || (waited && marks->waiting == 0) || (asked && marks->asking == 0)) {
         struct serial_key key = serial_key(run->serial);
         (void)error_set(a->err, STATUS_CORRUPT, "the row counts fewer open runs than there are"); /* returned below */
         return state_wrap_row(a->err, STATE_MARKS, KEY_BYTES(key));
@@ -57,7 +58,8 @@ static enum status leave_open(struct apply *a, const struct open_run *run, struc
     marks->waiting -= waited;
     if (id_compare(&marks->waiting_run, &run->execution) == 0)
         marks->waiting_run = (struct id){{0}};
-    return delete_open(a, run);
+    enum status status = asked ? approval_end_wait(a, run, marks) : STATUS_OK;
+    return status ? status : delete_open(a, run);
 }
 
 static enum status put_execution(struct apply *a, const struct open_run *run, const struct run_end *end)
@@ -511,6 +513,8 @@ static enum status expire(struct apply *a, const struct open_run *run, struct jo
 static enum status has_expired(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
 {
     struct job_spec spec;
+    if (run->extras.approval.state != APPROVAL_NONE)
+        return STATUS_OK;
     enum status status = marks->deleted ? STATUS_OK : awaits_node(a, run, marks, ret);
     if (status || marks->deleted)
         return status;
@@ -528,6 +532,8 @@ static enum status close_waiting(struct apply *a, const struct close_attempt *it
                                  struct job_marks *marks)
 {
     bool expired = false;
+    if (item->reason == REASON_APPROVAL_TIMEOUT && approval_is_overdue(a, run))
+        return approval_time_out(a, run, marks);
     if (item->reason == REASON_NO_PING && run->phase == PHASE_BACKOFF && run->next_attempt_ms <= a->now_ms)
         return end_unreported(a, run, marks);
     if (item->reason == REASON_NODE_LOSS && run->pinned && run->node[0] != '\0')

@@ -151,14 +151,15 @@ enum {
     MARKS_AT_FLAGS2 = 62,
     MARKS_AT_SUCCESS = 64,
     MARKS_AT_DURATION = 72,
+    MARKS_AT_ASKING = 80, /* only if it is not 0 */
 };
-static_assert(MARKS_AT_FLAGS2 + 2 == JOB_MARKS_SIZE && MARKS_AT_DURATION + 8 == JOB_MARKS_SIZE_MAX,
+static_assert(MARKS_AT_FLAGS2 + 2 == JOB_MARKS_SIZE && MARKS_AT_ASKING + 2 == JOB_MARKS_SIZE_MAX,
               "all bytes accounted for");
 static_assert(RUN_STATUS_COUNT <= MARKS_STATUS_MASK + 1, "a status fits in four bits");
 
 static bool marks_are_tagged(const struct job_marks *marks)
 {
-    return marks->flags != 0 || marks->success_ms != 0 || marks->duration_ms != 0;
+    return marks->flags != 0 || marks->success_ms != 0 || marks->duration_ms != 0 || marks->asking != 0;
 }
 
 size_t job_marks_encode(const struct job_marks *marks, uint8_t out[JOB_MARKS_SIZE_MAX])
@@ -178,7 +179,8 @@ size_t job_marks_encode(const struct job_marks *marks, uint8_t out[JOB_MARKS_SIZ
     store_le16(out + MARKS_AT_FLAGS2, marks->flags);
     store_le64(out + MARKS_AT_SUCCESS, (uint64_t)marks->success_ms);
     store_le64(out + MARKS_AT_DURATION, (uint64_t)marks->duration_ms);
-    return is_tagged ? JOB_MARKS_SIZE_MAX : JOB_MARKS_SIZE;
+    store_le16(out + MARKS_AT_ASKING, marks->asking);
+    return marks->asking != 0 ? JOB_MARKS_SIZE_MAX : is_tagged ? JOB_MARKS_SIZE_TAGGED : JOB_MARKS_SIZE;
 }
 
 enum status job_marks_decode(struct bytes row, struct job_marks *ret, struct error *err)
@@ -188,7 +190,8 @@ enum status job_marks_decode(struct bytes row, struct job_marks *ret, struct err
     enum status status = is_tagged ? STATUS_OK : row_open(&r, "marks", err);
     if (status)
         return status;
-    const size_t size = is_tagged ? JOB_MARKS_SIZE_MAX : JOB_MARKS_SIZE;
+    const bool asks = is_tagged && row.size == JOB_MARKS_SIZE_MAX;
+    const size_t size = asks ? JOB_MARKS_SIZE_MAX : is_tagged ? JOB_MARKS_SIZE_TAGGED : JOB_MARKS_SIZE;
     if (row.size != size)
         return error_set(err, STATUS_CORRUPT, "a row of marks has %zu bytes instead of %zu", row.size, size);
     const uint8_t *at = row.data;
@@ -203,6 +206,7 @@ enum status job_marks_decode(struct bytes row, struct job_marks *ret, struct err
         .mark_ms = (int64_t)load_le64(at + MARKS_AT_MARK),
         .last_run_ms = (int64_t)load_le64(at + MARKS_AT_LAST_RUN),
         .flags = load_le16(at + MARKS_AT_FLAGS2),
+        .asking = asks ? load_le16(at + MARKS_AT_ASKING) : 0,
     };
     if (is_tagged) {
         marks.success_ms = (int64_t)load_le64(at + MARKS_AT_SUCCESS);
@@ -212,7 +216,8 @@ enum status job_marks_decode(struct bytes row, struct job_marks *ret, struct err
     memcpy(marks.waiting_run.bytes, at + MARKS_AT_WAITING_RUN, ID_SIZE);
     bool possible = (flags & ~(MARKS_DELETED | MARKS_STATUS_MASK)) == 0 && marks.last_status < RUN_STATUS_COUNT &&
                     marks.waiting <= marks.active && (marks.flags & ~MARKS_FLAGS_ALL) == 0 &&
-                    marks_are_tagged(&marks) == is_tagged && marks.duration_ms >= 0;
+                    marks_are_tagged(&marks) == is_tagged && marks.duration_ms >= 0 && marks.asking <= marks.waiting &&
+                    (marks.asking != 0) == asks;
     if (!possible)
         return error_set(err, STATUS_CORRUPT, "a row of marks is damaged: it holds an impossible value");
     *ret = marks;

@@ -57,7 +57,7 @@ enum {
     X(JOB_DELETED, "job_deleted", "A user deleted the job.")                                                           \
     X(SHUTDOWN, "shutdown", "The node was stopped before the run ended.")                                              \
     X(TIMEOUT, "timeout", "The run took longer than timeout.")                                                         \
-    X(MISSED, "missed", "The job could not run in time, and execute_one started only the latest run.")                 \
+    X(MISSED, "missed", "The job could not run in time, and Chronos did not make up for this due time.")               \
     X(CATCHUP_WINDOW, "catchup_window", "The run could not start within catchup_window.")                              \
     X(CATCHUP_LIMIT, "catchup_limit",                                                                                  \
       "The job could not run in time, and execute_all started only the newest catchup_limit runs.")                    \
@@ -93,7 +93,10 @@ enum {
     X(NOT_REPORTED, "not_reported", "The host is away or has not reported yet; it may have run the job.")              \
     X(HANDOVER, "handover", "The job waits until the hosts that had it have confirmed their last due time.")           \
     X(STOOD_DOWN, "stood_down", "The line is back in the crontab, so cron runs it.")                                   \
-    X(HOST_RESTART, "host_restart", "The host restarted before the run ended.")
+    X(HOST_RESTART, "host_restart", "The host restarted before the run ended.")                                        \
+    X(APPROVAL, "approval", "The run waits until a person approves or refuses it.")                                    \
+    X(REFUSED, "refused", "A person refused the run.")                                                                 \
+    X(APPROVAL_TIMEOUT, "approval_timeout", "Nobody approved the run within approval.timeout.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")
@@ -148,13 +151,14 @@ struct step_end step_end_of(uint64_t serial, enum run_status status, enum reason
  * repeats or follows another one and has the scheduled time of that. */
 int64_t run_waits_since(enum run_trigger trigger, int64_t scheduled_ms, const struct id *execution);
 
-/* Phases of an open run. Users see WAITING, READY, ASSIGNED and BACKOFF as pending, RUNNING as running. */
+/* Phases of an open run. Users see RUNNING as running, and the others as pending. */
 enum run_phase {
     PHASE_WAITING = 1,  /* waits until other runs of its job end (replace, catch-up under forbid) */
     PHASE_READY = 2,    /* waits for a node */
     PHASE_ASSIGNED = 3, /* (node, session) is to start it */
     PHASE_RUNNING = 4,  /* the node has reported the start */
     PHASE_BACKOFF = 5,  /* waits until next_attempt_ms */
+    PHASE_APPROVAL = 6, /* level 3: waits for a person, until next_attempt_ms unless that is 0 */
 };
 
 /* --- rows --- */
@@ -204,13 +208,13 @@ struct job_brief {
 };
 must_use enum status job_spec_decode_brief(struct bytes row, struct job_brief *ret, struct error *err);
 
-/* Table `marks`, key = serial: 64 or 80 bytes, written with every decision. */
+/* Table `marks`, key = serial: 64, 80 or 82 bytes, written with every decision. */
 struct job_marks {
     bool deleted;                /* the job is deleted, but still has open runs */
     enum run_status last_status; /* of the newest ended run that was not skipped; PENDING: none */
     uint16_t failures;           /* consecutive failed runs */
     uint32_t active;             /* open runs */
-    uint32_t waiting;            /* open runs in PHASE_WAITING */
+    uint32_t waiting;            /* open runs in PHASE_WAITING or PHASE_APPROVAL */
     uint32_t executions;         /* ended runs in `executions` */
     int64_t mark_ms;             /* every due time up to this time is decided */
     int64_t last_run_ms;         /* scheduled time of the newest ended run that was not skipped; 0: none */
@@ -220,6 +224,7 @@ struct job_marks {
     uint16_t flags;      /* what the end of a run must look at */
     int64_t success_ms;  /* end of the newest successful run; 0: none */
     int64_t duration_ms; /* of the newest ended run that had started, at least 1; 0: none */
+    uint16_t asking;     /* level 3: open runs in PHASE_APPROVAL; the overlap policy leaves them out */
 };
 /* HAS_MORE: it depends on others or reports by ping, which its document does not show. IS_UNTOLD: no notifier has
  * reported the failures since the newest success, so the next one is not a repetition. IS_MEASURED: it has the tag
@@ -238,7 +243,7 @@ enum {
     MARKS_FLAGS_ALL = 1023
 };
 #define METRICS_TAG "metrics=true" /* the metrics of these jobs come before those of others */
-enum { JOB_MARKS_SIZE = 64, JOB_MARKS_SIZE_MAX = 80 };
+enum { JOB_MARKS_SIZE = 64, JOB_MARKS_SIZE_TAGGED = 80, JOB_MARKS_SIZE_MAX = 82 };
 /* Returns the size of the row: JOB_MARKS_SIZE if nothing of level 2 is in it. */
 size_t job_marks_encode(const struct job_marks *marks, uint8_t out[JOB_MARKS_SIZE_MAX]);
 must_use enum status job_marks_decode(struct bytes row, struct job_marks *ret, struct error *err);
@@ -301,7 +306,8 @@ struct open_run {
 };
 const struct id *run_round(const struct open_run *run);
 bool run_is_old(const struct open_run *run); /* a backfill or a replay of an older time, or a step of one */
-/* A step of a backfill, catch-up or replay: it waits for the other runs of its job, and none replaces it. */
+/* A step of a backfill, catch-up or replay, or a run with approval: it waits for the other runs of its job, and none
+ * replaces it. */
 bool run_keeps_turn(const struct open_run *run);
 void open_run_encode(const struct open_run *run, struct buffer *out);
 enum run_phase open_row_phase(struct bytes row); /* reads only the phase; 0: the row is damaged */

@@ -57,14 +57,37 @@ static const struct member_field rule_fields[] = {
     INT(53, job_rules, calls_group_max_concurrent),
 };
 static const struct member_field extra_fields[] = {
-    TEXTS(1, run_extras, locks),         BYTES(2, run_extras, backfill),       INT(3, run_extras, no_dependents),
-    INT(4, run_extras, is_warned),       BYTES(5, run_extras, parents),        BYTES(6, run_extras, context),
-    BYTES(7, run_extras, reported),      INT(8, run_extras, reported_bytes),   INT(9, run_extras, siblings),
-    BYTES(10, run_extras, link),         BYTES(11, run_extras, reported_tail), INT(12, run_extras, ping_rid),
-    ID(15, run_extras, round),           INT(16, run_extras, round_flags),     BYTES(17, run_extras, alerts),
-    INT(18, run_extras, fencing_number), INT(19, run_extras, on_hosts),        TEXTS(20, run_extras, host),
-    BYTES(21, run_extras, host_counts),  BYTES(40, run_extras, call),          ID(41, run_extras, call_id),
+    TEXTS(1, run_extras, locks),
+    BYTES(2, run_extras, backfill),
+    INT(3, run_extras, no_dependents),
+    INT(4, run_extras, is_warned),
+    BYTES(5, run_extras, parents),
+    BYTES(6, run_extras, context),
+    BYTES(7, run_extras, reported),
+    INT(8, run_extras, reported_bytes),
+    INT(9, run_extras, siblings),
+    BYTES(10, run_extras, link),
+    BYTES(11, run_extras, reported_tail),
+    INT(12, run_extras, ping_rid),
+    ID(15, run_extras, round),
+    INT(16, run_extras, round_flags),
+    BYTES(17, run_extras, alerts),
+    INT(18, run_extras, fencing_number),
+    INT(19, run_extras, on_hosts),
+    TEXTS(20, run_extras, host),
+    BYTES(21, run_extras, host_counts),
+    BYTES(40, run_extras, call),
+    ID(41, run_extras, call_id),
     INT(42, run_extras, call_losses),
+    INT(40, run_extras, approval.state),
+    INT(41, run_extras, approval.role),
+    INT(42, run_extras, approval.others_only),
+    INT(43, run_extras, approval.is_forced),
+    INT(44, run_extras, approval.expires_ms),
+    INT(45, run_extras, approval.decided_ms),
+    TEXTS(46, run_extras, approval.askers),
+    TEXTS(47, run_extras, approval.by),
+    TEXTS(48, run_extras, approval.comment),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),
@@ -123,7 +146,8 @@ static const struct member_field backfill_fields[] = {
     INT(7, backfill_row, cursor_ms),      INT(8, backfill_row, position),     INT(9, backfill_row, active),
     INT(10, backfill_row, ended),         INT(11, backfill_row, failed),      BYTES(12, backfill_row, left_out),
     INT(13, backfill_row, no_dependents), INT(14, backfill_row, most_active), INT(15, backfill_row, stopped_ms),
-    INT(16, backfill_row, resume_ms),     INT(17, backfill_row, with_done),   BYTES(18, backfill_row, params),
+    INT(16, backfill_row, resume_ms),     INT(17, backfill_row, with_done),   TEXTS(30, backfill_row, asked_by),
+    BYTES(18, backfill_row, params),
 };
 static const struct member_field strike_fields[] = {
     INT(1, strike_row, at_ms),      INT(2, strike_row, stamp_ms),  INT(3, strike_row, ends_node),
@@ -310,6 +334,14 @@ struct link_key link_ping(const char *text)
     assert(key.size <= LINK_KEY_MAX);
     key.bytes[0] = LINK_PING;
     memcpy(key.bytes + 1, text, key.size - 1);
+    return key;
+}
+
+struct link_key link_approval(const struct id *execution)
+{
+    struct link_key key = {.size = 1 + ID_SIZE};
+    key.bytes[0] = LINK_APPROVAL;
+    memcpy(key.bytes + 1, execution->bytes, ID_SIZE);
     return key;
 }
 

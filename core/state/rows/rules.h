@@ -76,6 +76,17 @@ enum disabled_reason { DISABLED_TABLE(X) DISABLED_COUNT };
 #undef X
 const char *disabled_reason_name(enum disabled_reason reason);
 
+/* Level 3: the approval of a run. The rules are those of the job when the run was created. */
+enum approval_state { APPROVAL_NONE, APPROVAL_WAITING, APPROVAL_APPROVED, APPROVAL_REFUSED, APPROVAL_TIMED_OUT };
+struct run_approval {
+    int64_t state;
+    int64_t role, others_only;      /* as in job_rules */
+    int64_t is_forced;              /* 1: once approved, it ignores the overlap policy */
+    int64_t expires_ms, decided_ms; /* wall clock; 0: none */
+    struct bytes askers;            /* texts: who triggered, resumed or replayed its round */
+    struct bytes by, comment;       /* one text each; empty: none */
+};
+
 /* Part of struct open_run. */
 struct run_extras {
     int64_t no_dependents; /* 1: its end starts no dependent run */
@@ -102,6 +113,7 @@ struct run_extras {
     struct bytes call;        /* of a call: two texts, its key and its group */
     struct id call_id;        /* the same for all runs of the call */
     int64_t call_losses;      /* earlier runs of the call that were lost */
+    struct run_approval approval;
 };
 enum { ON_ONE_HOST = 1, ON_ALL_HOSTS = 2 };
 enum { WARNED_AT_LEVEL_2 = 1, WARNED_AS_SLOW = 2 /* it counts in the job's row of `health` */ };
@@ -179,6 +191,7 @@ enum link_kind {
     LINK_NOTIFIER = 4, /* likewise */
     LINK_PING = 5,     /* the key of a ping_url; row: its job's serial in `on` */
     LINK_VARIABLE = 6, /* as CALENDAR */
+    LINK_APPROVAL = 7, /* level 3: id of a run in PHASE_APPROVAL; row: its job's serial in `on` */
     LINK_KIND_END
 };
 enum { LINK_KEY_MAX = 1 + JOB_NAME_MAX + 1 + 8, PING_KEY_MAX = 64 };
@@ -189,6 +202,7 @@ struct link_key {
 struct link_key link_between(enum link_kind kind, uint64_t from, uint64_t to);  /* PARENT, CHILD */
 struct link_key link_named(enum link_kind kind, const char *name, uint64_t to); /* CALENDAR, NOTIFIER, VARIABLE */
 struct link_key link_ping(const char *key);                                     /* at most PING_KEY_MAX bytes */
+struct link_key link_approval(const struct id *execution);
 enum link_on { LINK_ON_SUCCESS = 1, LINK_ON_FAILED = 2, LINK_ON_ANY = 3 };
 /* How a job ended in a round. */
 struct step_end {
@@ -229,7 +243,8 @@ must_use enum status link_row_decode(struct bytes row, struct link_row *ret, str
     X(DELETED, "deleted") /* closes the alert of a job that is gone */                                                 \
     X(BLOCKED, "blocked")                                                                                              \
     X(HOSTS_LOST, "hosts_lost") /* this one and the next are about no job: `serial` is 0, `error` has the text */      \
-    X(HOSTS_BACK, "hosts_back")
+    X(HOSTS_BACK, "hosts_back")                                                                                        \
+    X(APPROVAL, "approval") /* a run waits for a person; it opens no alert */
 #define X(symbol, text) EVENT_##symbol,
 enum job_event { EVENT_TABLE(X) EVENT_COUNT };
 #undef X
@@ -287,9 +302,10 @@ struct backfill_row {
         left_out; /* a bit for each due time of the schedule, from the lowest bit of the first byte: it gets no run */
     /* Feature level 3: a restore has ended it at this time; 0: it is running. */
     int64_t stopped_ms;
-    int64_t resume_ms;   /* then: the runs of all earlier due times had ended in the snapshot */
-    int64_t with_done;   /* level 3: 1: it repeats what a host has reported as a success */
-    struct bytes params; /* level 3: values (values.h) that each of its runs is given */
+    int64_t resume_ms;     /* then: the runs of all earlier due times had ended in the snapshot */
+    int64_t with_done;     /* level 3: 1: it repeats what a host has reported as a success */
+    struct bytes params;   /* level 3: values (values.h) that each of its runs is given */
+    struct bytes asked_by; /* level 3: one text: who began it; empty: not known */
 };
 void backfill_row_encode(const struct backfill_row *row, struct buffer *out);
 must_use enum status backfill_row_decode(struct bytes row, struct backfill_row *ret, struct error *err);

@@ -50,7 +50,8 @@ bool run_is_old(const struct open_run *run)
 
 bool run_keeps_turn(const struct open_run *run)
 {
-    return run->trigger == TRIGGER_DEPENDENCY && (run->extras.round_flags & ROUND_WAITS) != 0;
+    return (run->trigger == TRIGGER_DEPENDENCY && (run->extras.round_flags & ROUND_WAITS) != 0) ||
+           run->extras.approval.state != APPROVAL_NONE;
 }
 
 const char *run_error(const struct open_run *run, const struct run_end *end)
@@ -97,7 +98,7 @@ void open_run_encode(const struct open_run *run, struct buffer *out)
 
 static enum run_phase take_phase(struct reader *r)
 {
-    uint8_t phase = take_enum(r, PHASE_BACKOFF + 1);
+    uint8_t phase = take_enum(r, PHASE_APPROVAL + 1);
     if (phase < PHASE_WAITING)
         r->failed = true;
     return (enum run_phase)phase;
