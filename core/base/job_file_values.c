@@ -1,0 +1,144 @@
+#include "base/job_file_values.h"
+
+#include <stdio.h>
+
+#include "base/job_file.h"
+#include "base/limits.h"
+#include "base/value_reference.h"
+
+enum { VISITS_MAX = 1000 }; /* jobs in which the search for a parameter looks; beyond it the server decides */
+
+static const cJSON *member_of(const cJSON *job, const char *key)
+{
+    const cJSON *member = cJSON_GetObjectItemCaseSensitive(job, key);
+    return cJSON_IsNull(member) ? NULL : member;
+}
+
+static bool is_text(struct bytes bytes, const char *text)
+{
+    return text != NULL && strlen(text) == bytes.size && memcmp(text, bytes.data, bytes.size) == 0;
+}
+
+/* `declared`: one name, a list of names, or a map. */
+static bool declares(const cJSON *declared, struct bytes name)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach(item, declared)
+        if (is_text(name, cJSON_IsObject(declared) ? item->string : cJSON_GetStringValue(item)))
+            return true;
+    return is_text(name, cJSON_GetStringValue(declared));
+}
+
+static bool add_name(cJSON *job, const char *name)
+{
+    cJSON *list = cJSON_GetObjectItemCaseSensitive(job, "changing");
+    if (list == NULL)
+        list = cJSON_AddArrayToObject(job, "changing");
+    cJSON *item = cJSON_CreateString(name);
+    if (cJSON_AddItemToArray(list, item))
+        return true;
+    cJSON_Delete(item);
+    return false;
+}
+
+typedef bool (*reference_visit)(void *arg, const struct value_reference *reference);
+
+/* False: `visit` has returned false. The parser limits the depth. */
+static bool visit_references(const cJSON *value, reference_visit visit, void *arg)
+{
+    const char *text = cJSON_GetStringValue(value);
+    struct bytes rest = {text, text != NULL ? strlen(text) : 0};
+    struct value_reference reference;
+    const cJSON *member;
+    while (value_reference_next(&rest, &reference))
+        if (!visit(arg, &reference))
+            return false;
+    cJSON_ArrayForEach(member, value)
+        if (!visit_references(member, visit, arg))
+            return false;
+    return true;
+}
+
+/* --- the jobs above --- */
+
+struct sources {
+    cJSON *job;
+    job_file_find find;
+    const void *arg;
+    int visits;
+};
+
+/* A job above `job` that declares the parameter, or may do so, because the file lacks it. The server itself sees the
+ * direct parents that the file lacks. */
+static const char *find_declaring(struct sources *s, const cJSON *job, struct bytes param)
+{
+    const cJSON *depends = member_of(job, "depends_on"), *reference;
+    const char *found = NULL;
+    JOB_FILE_EACH_REFERENCE(reference, depends) {
+        const char *name = job_file_reference_name(reference);
+        const cJSON *parent = name != NULL ? s->find(s->arg, name) : NULL;
+        if (parent == NULL ? job != s->job : declares(member_of(parent, "params"), param) || ++s->visits > VISITS_MAX)
+            return name;
+        if (parent != NULL && (found = find_declaring(s, parent, param)) != NULL)
+            break;
+    }
+    return found;
+}
+
+static bool is_parent(const cJSON *job, struct bytes name)
+{
+    const cJSON *depends = member_of(job, "depends_on"), *reference;
+    JOB_FILE_EACH_REFERENCE(reference, depends)
+        if (is_text(name, job_file_reference_name(reference)))
+            return true;
+    return false;
+}
+
+static bool name_source(void *arg, const struct value_reference *reference)
+{
+    struct sources *s = arg;
+    char name[JOB_NAME_MAX + 1];
+    if (reference->job.size == 0) {
+        s->visits = 0;
+        const bool is_own = declares(member_of(s->job, "params"), reference->name);
+        const char *found = is_own ? NULL : find_declaring(s, s->job, reference->name);
+        return found == NULL || add_name(s->job, found);
+    }
+    (void)snprintf(name, sizeof name, "%.*s", (int)reference->job.size, (const char *)reference->job.data);
+    const cJSON *source = s->find(s->arg, name);
+    const bool is_named =
+        source != NULL ? declares(member_of(source, "outputs"), reference->name) : !is_parent(s->job, reference->job);
+    return !is_named || add_name(s->job, name);
+}
+
+bool job_file_name_sources(cJSON *job, job_file_find find, const void *arg)
+{
+    return member_of(job, "depends_on") == NULL ||
+           visit_references(job, name_source, &(struct sources){job, find, arg, 0});
+}
+
+/* --- the jobs below --- */
+
+bool job_file_is_in_use(const cJSON *problem)
+{
+    const cJSON *error;
+    cJSON_ArrayForEach(error, member_of(problem, "errors")) {
+        const char *message = cJSON_GetStringValue(member_of(error, "message"));
+        if (message != NULL && strstr(message, JOB_FILE_IN_USE) != NULL)
+            return true;
+    }
+    return false;
+}
+
+static bool is_served(void *arg, const struct value_reference *reference)
+{
+    const cJSON *job = arg;
+    return !is_text(reference->job, cJSON_GetStringValue(member_of(job, "name"))) ||
+           declares(member_of(job, "outputs"), reference->name);
+}
+
+bool job_file_name_user(cJSON *job, const cJSON *other)
+{
+    const char *name = cJSON_GetStringValue(member_of(other, "name"));
+    return name == NULL || !visit_references(other, is_served, job) || add_name(job, name);
+}
