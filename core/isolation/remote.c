@@ -283,10 +283,10 @@ static bool take_complete(struct remote *remote, struct reader *body)
 {
     uint64_t token = take_u64(body);
     const struct chronos_result result = wire_take_result(body);
-    if (!reader_done(body))
-        return false;
-    (void)remote->host->ops->complete(remote->host, token, &result); /* the node may have given up the run */
-    return true;
+    if (reader_done(body))
+        (void)remote->host->ops->complete(remote->host, token, &result); /* the node may have given up the run */
+    wire_result_deinit(&result);
+    return reader_done(body);
 }
 
 static bool take_output(struct remote *remote, struct reader *body)

@@ -7,9 +7,10 @@
 
 enum {
     RECEIVE_SIZE = 64 * 1024,
-    PARAM_SIZE_MIN = 18,   /* a name and a value without characters, no key, the type */
-    CONTEXT_SIZE_MIN = 10, /* an empty key and value */
-    OPTION_SIZE_MIN = 25,  /* a name without characters, type, flags, three missing texts */
+    PARAM_SIZE_MIN = 18, /* a name and a value without characters, no key, the type */
+    PAIR_SIZE_MIN = 10,  /* an empty key and value */
+    SPAN_SIZE = 12,
+    OPTION_SIZE_MIN = 25, /* a name without characters, type, flags, three missing texts */
 };
 
 const char *wire_function(enum wire_kind kind)
@@ -140,6 +141,35 @@ uint32_t wire_take_count(struct reader *body, size_t size_min)
     return body->failed ? 0 : count;
 }
 
+static void put_pairs(struct buffer *out, const struct chronos_kv *pairs, uint64_t count)
+{
+    put_u32(out, (uint32_t)count);
+    for (uint64_t i = 0; i < count; i++) {
+        put_sized_text(out, pairs[i].key.data, pairs[i].key.size);
+        put_sized_text(out, pairs[i].value.data, pairs[i].value.size);
+    }
+}
+
+/* Memory for the elements that follow, which the caller frees. NULL: there are none, or the reader has failed. */
+static void *take_list(struct reader *body, size_t size_min, size_t element_size, uint64_t *ret_count)
+{
+    const uint32_t count = wire_take_count(body, size_min);
+    void *list = count > 0 ? calloc(count, element_size) : NULL;
+    body->failed |= count > 0 && list == NULL;
+    *ret_count = list != NULL ? count : 0;
+    return list;
+}
+
+static struct chronos_kv *take_pairs(struct reader *body, uint64_t *ret_count)
+{
+    struct chronos_kv *pairs = take_list(body, PAIR_SIZE_MIN, sizeof *pairs, ret_count);
+    for (uint64_t i = 0; i < *ret_count; i++) {
+        pairs[i].key = take_sized_text(body);
+        pairs[i].value = take_sized_text(body);
+    }
+    return pairs;
+}
+
 /* --- results --- */
 
 void wire_put_return(struct buffer *out, const struct wire_return *given)
@@ -159,7 +189,6 @@ struct wire_return wire_take_return(struct reader *body)
     return ret;
 }
 
-/* `attributes` is reserved. */
 void wire_put_result(struct buffer *out, const struct chronos_result *result)
 {
     put_u32(out, (uint32_t)result->outcome);
@@ -169,6 +198,7 @@ void wire_put_result(struct buffer *out, const struct chronos_result *result)
     put_u32(out, (uint32_t)result->retry);
     put_i64(out, result->retry_after_ms);
     wire_put_text(out, result->message);
+    put_pairs(out, result->attributes, result->n_attributes);
 }
 
 struct chronos_result wire_take_result(struct reader *body)
@@ -180,7 +210,13 @@ struct chronos_result wire_take_result(struct reader *body)
     result.retry = (int32_t)take_u32(body);
     result.retry_after_ms = take_i64(body);
     result.message = wire_take_text(body);
+    result.attributes = take_pairs(body, &result.n_attributes);
     return result;
+}
+
+void wire_result_deinit(const struct chronos_result *result)
+{
+    free((void *)(uintptr_t)result->attributes);
 }
 
 /* --- parameters and runs --- */
@@ -214,7 +250,7 @@ bool wire_take_params(struct reader *body, struct plugin_params *ret)
 }
 
 /* A new member of the struct needs a place in the message, and a new WIRE_VERSION. */
-static_assert(sizeof(struct chronos_run) == offsetof(struct chronos_run, places) + sizeof(uint64_t),
+static_assert(sizeof(struct chronos_run) == offsetof(struct chronos_run, n_inserted) + sizeof(uint64_t),
               "wire_put_run and wire_take_run do not know the last members of chronos_run");
 
 void wire_put_run(struct buffer *out, const struct chronos_run *run)
@@ -234,11 +270,28 @@ void wire_put_run(struct buffer *out, const struct chronos_run *run)
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         wire_put_text(out, texts[i]);
     wire_put_params(out, run->params, run->n_params);
-    put_u32(out, (uint32_t)run->n_context);
-    for (uint64_t i = 0; i < run->n_context; i++) {
-        put_sized_text(out, run->context[i].key.data, run->context[i].key.size);
-        put_sized_text(out, run->context[i].value.data, run->context[i].value.size);
+    put_pairs(out, run->context, run->n_context);
+    put_pairs(out, run->parameters, run->n_parameters);
+    put_pairs(out, run->outputs, run->n_outputs);
+    put_u32(out, (uint32_t)run->n_inserted);
+    for (uint64_t i = 0; i < run->n_inserted; i++) {
+        put_u32(out, run->inserted[i].param);
+        put_u32(out, run->inserted[i].offset);
+        put_u32(out, run->inserted[i].size);
     }
+}
+
+static struct chronos_span *take_spans(struct reader *body, const struct plugin_params *params, uint64_t *ret_count)
+{
+    struct chronos_span *spans = take_list(body, SPAN_SIZE, sizeof *spans, ret_count);
+    for (uint64_t i = 0; i < *ret_count; i++) {
+        spans[i].param = take_u32(body);
+        spans[i].offset = take_u32(body);
+        spans[i].size = take_u32(body);
+        body->failed |= spans[i].param >= params->count ||
+                        (uint64_t)spans[i].offset + spans[i].size > params->items[spans[i].param].value.size;
+    }
+    return spans;
 }
 
 static void take_head(struct reader *body, struct chronos_run *run)
@@ -265,20 +318,16 @@ bool wire_take_run(struct reader *body, struct wire_run *ret)
     take_head(body, &ret->run);
     if (!wire_take_params(body, &ret->params))
         return false;
-    uint32_t count = wire_take_count(body, CONTEXT_SIZE_MIN);
-    ret->context = calloc(count + 1, sizeof *ret->context);
-    for (uint32_t i = 0; ret->context != NULL && i < count; i++) {
-        ret->context[i].key = take_sized_text(body);
-        ret->context[i].value = take_sized_text(body);
-    }
-    if (ret->context == NULL || !reader_done(body)) {
+    ret->run.context = ret->context = take_pairs(body, &ret->run.n_context);
+    ret->run.parameters = ret->parameters = take_pairs(body, &ret->run.n_parameters);
+    ret->run.outputs = ret->outputs = take_pairs(body, &ret->run.n_outputs);
+    ret->run.inserted = ret->params.inserted = take_spans(body, &ret->params, &ret->run.n_inserted);
+    if (!reader_done(body)) {
         wire_run_deinit(ret);
         return false;
     }
     ret->run.params = ret->params.items;
     ret->run.n_params = ret->params.count;
-    ret->run.context = count > 0 ? ret->context : NULL;
-    ret->run.n_context = count;
     return true;
 }
 
@@ -286,7 +335,9 @@ void wire_run_deinit(struct wire_run *run)
 {
     plugin_params_deinit(&run->params);
     free(run->context);
-    run->context = NULL;
+    free(run->parameters);
+    free(run->outputs);
+    run->context = run->parameters = run->outputs = NULL;
 }
 
 /* --- files and instances --- */

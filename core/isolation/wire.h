@@ -16,7 +16,7 @@
 
 /* Raise it with each change of the messages, or of enum status: after an upgrade, an old node can meet a new program.
  */
-enum { WIRE_VERSION = 3, WIRE_HEAD_SIZE = 5, WIRE_MISSING = 0xffffffff };
+enum { WIRE_VERSION = 4, WIRE_HEAD_SIZE = 5, WIRE_MISSING = 0xffffffff };
 
 enum wire_kind {
     /* To the process. */
@@ -96,14 +96,16 @@ must_use bool wire_take_params(struct reader *body, struct plugin_params *ret);
 struct wire_run {
     struct chronos_run run; /* borrows from the frame */
     struct plugin_params params;
-    struct chronos_kv *context;
+    struct chronos_kv *context, *parameters, *outputs;
 };
 void wire_put_run(struct buffer *out, const struct chronos_run *run);
 must_use bool wire_take_run(struct reader *body, struct wire_run *ret);
 void wire_run_deinit(struct wire_run *run); /* accepts a zeroed one */
 
 void wire_put_result(struct buffer *out, const struct chronos_result *result);
+/* Borrows from the frame. Call wire_result_deinit, also if the reader has failed. */
 struct chronos_result wire_take_result(struct reader *body);
+void wire_result_deinit(const struct chronos_result *result);
 
 /* The file of a plugin, as for plugin_load. */
 struct wire_file {

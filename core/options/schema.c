@@ -286,7 +286,8 @@ static enum status check_flags(const struct schema_option *option, struct error 
     const uint32_t known = CHRONOS_OPTION_REQUIRED | CHRONOS_OPTION_SECRET | CHRONOS_OPTION_PER_JOB |
                            CHRONOS_OPTION_DEPRECATED | CHRONOS_OPTION_LIST | CHRONOS_OPTION_MAP |
                            CHRONOS_OPTION_CONTENT | CHRONOS_OPTION_LEVEL_2 | CHRONOS_OPTION_ADMINISTRATOR |
-                           CHRONOS_OPTION_ADMINISTRATOR_IF_NEGATIVE;
+                           CHRONOS_OPTION_ADMINISTRATOR_IF_NEGATIVE | CHRONOS_OPTION_VALUES_MASK;
+    const uint32_t place = option->flags & CHRONOS_OPTION_VALUES_MASK;
     const uint32_t of_jobs = CHRONOS_OPTION_MAP | CHRONOS_OPTION_LEVEL_2 | CHRONOS_OPTION_ADMINISTRATOR |
                              CHRONOS_OPTION_ADMINISTRATOR_IF_NEGATIVE;
     if (!schema_type_name(option->type))
@@ -301,6 +302,10 @@ static enum status check_flags(const struct schema_option *option, struct error 
                          "maps, a feature level and options for administrators are possible in jobs alone (PER_JOB)");
     if ((option->flags & CHRONOS_OPTION_SECRET) && option->type != CHRONOS_OPTION_STRING)
         return error_set(err, STATUS_MISUSE, "only a string can be secret");
+    if (place > CHRONOS_OPTION_VALUES_ARGUMENTS ||
+        (place != 0 && (option->type != CHRONOS_OPTION_STRING || !(option->flags & CHRONOS_OPTION_PER_JOB))) ||
+        (place == CHRONOS_OPTION_VALUES_ARGUMENTS && !(option->flags & CHRONOS_OPTION_LIST)))
+        return error_set(err, STATUS_MISUSE, "its flag CHRONOS_OPTION_VALUES_... is unknown, or does not fit it");
     return STATUS_OK;
 }
 

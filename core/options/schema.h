@@ -60,13 +60,19 @@ void plugin_schema_check_level(const struct plugin_schema *schema, const cJSON *
 struct plugin_params {
     struct chronos_param *items;
     uint32_t count;
-    void *memory; /* owns every string */
+    void *memory;                  /* owns every string */
+    struct chronos_span *inserted; /* parameters and outputs in the items */
+    uint32_t inserted_count;
 };
+struct value_reference;
 /* `resolve` replaces secret references when the job runs: it appends the secret to `out`. NULL: texts stay as written,
  * for validate. */
 struct plugin_secret_resolver {
     enum status (*resolve)(void *arg, const char *kind, const char *name, struct buffer *out, struct error *err);
     void *arg;
+    /* The value of a parameter or output (value_places.h), or NULL. NULL: such references are plain text. Otherwise
+     * secrets in content that is JSON get its escapes, too. */
+    const char *(*find_value)(void *arg, const struct value_reference *reference, bool *ret_is_json);
 };
 /* Reads secrets from environment variables and files (regular files of at most 64 KiB, without one trailing newline).
  * Blocks. */

@@ -94,4 +94,38 @@ bool mask_show(const char *text, enum mask_rule rule, struct buffer *out);
 /* True for URLs that the job calls: "url", "proxy" or "..._url". */
 bool schema_option_is_url(const struct schema_option *option);
 
+/* schema_params.c: appends the secret, and checks that it is text. */
+must_use enum status schema_resolve(const struct plugin_secret_resolver *resolver, const struct secret_piece *piece,
+                                    struct buffer *out, struct error *err);
+
+/* value_places.c: how parameters and outputs get into a text. */
+enum value_escape {
+    VALUE_REFUSED,
+    VALUE_IN_TEXT,
+    VALUE_IN_ARGUMENT,
+    VALUE_IN_JSON,
+    VALUE_IN_XML,
+    VALUE_IN_URL,
+    VALUE_IN_FORM,
+    VALUE_IN_HEADER,
+    VALUE_IN_TOPIC,
+};
+/* `item`: the value of the option in `config`, or one of its elements. */
+enum value_escape value_escape_of(const struct plugin_schema *schema, const cJSON *config,
+                                  const struct schema_option *option, const cJSON *item);
+/* True if scheme, host and port end before `end`. `url` is NUL-terminated. */
+bool value_url_has_server(const char *url, const char *end, bool is_resolved);
+
+/* value_text.c: appends a STRING of a checked config, with its secrets and values. Check out->failed. */
+struct value_text {
+    const struct plugin_schema *schema;
+    const cJSON *config;
+    const struct schema_option *option;
+    const cJSON *item;
+    const struct plugin_secret_resolver *resolver;
+    uint32_t param;       /* its position */
+    struct buffer *spans; /* gets a struct chronos_span for each value */
+};
+must_use enum status value_text_write(const struct value_text *text, struct buffer *out, struct error *err);
+
 #endif

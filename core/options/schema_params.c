@@ -20,9 +20,12 @@ struct draft {
 };
 
 struct builder {
+    const struct plugin_schema *schema;
+    const cJSON *config;
     const struct plugin_secret_resolver *resolver;
     struct buffer text;   /* names, keys and values, each with its NUL */
     struct buffer drafts; /* elements are struct draft */
+    struct buffer spans;  /* elements are struct chronos_span */
     struct error *err;
 };
 
@@ -35,39 +38,57 @@ static size_t add_text(struct builder *b, const char *text)
 
 /* -- values -------------------------------------------------------------------------------------------------------- */
 
-static enum status resolve(struct builder *b, const struct secret_piece *piece)
+enum status schema_resolve(const struct plugin_secret_resolver *resolver, const struct secret_piece *piece,
+                           struct buffer *out, struct error *err)
 {
     char name[PLUGIN_REFERENCE_MAX + 1];
     memcpy(name, piece->text, piece->size);
     name[piece->size] = '\0';
-    size_t before = b->text.size;
-    enum status status = b->resolver->resolve(b->resolver->arg, piece->reference, name, &b->text, b->err);
+    size_t before = out->size;
+    enum status status = resolver->resolve(resolver->arg, piece->reference, name, out, err);
     if (status != STATUS_OK)
         return status;
-    const char *secret = b->text.data ? b->text.data + before : "";
-    if (memchr(secret, '\0', b->text.size - before))
-        return error_set(b->err, STATUS_INVALID, "the secret holds a NUL byte");
-    if (!utf8_valid(secret, b->text.size - before, NULL))
-        return error_set(b->err, STATUS_INVALID, "the secret is not UTF-8 text");
+    const char *secret = out->data ? out->data + before : "";
+    if (memchr(secret, '\0', out->size - before))
+        return error_set(err, STATUS_INVALID, "the secret holds a NUL byte");
+    if (!utf8_valid(secret, out->size - before, NULL))
+        return error_set(err, STATUS_INVALID, "the secret is not UTF-8 text");
     return STATUS_OK;
 }
 
-static enum status write_string(struct builder *b, const struct schema_option *option, const char *at)
+static enum status write_with_secrets(struct builder *b, const char *at)
 {
-    size_t begin = b->text.size;
-    if (!b->resolver) {
-        buffer_append_string(&b->text, at);
-        return STATUS_OK;
-    }
     for (struct secret_piece piece = secret_next(&at); piece.kind != SECRET_END; piece = secret_next(&at)) {
         enum status status = STATUS_OK;
         if (piece.kind == SECRET_LITERAL)
             buffer_append(&b->text, piece.text, piece.size);
         else
-            status = resolve(b, &piece);
+            status = schema_resolve(b->resolver, &piece, &b->text, b->err);
         if (status != STATUS_OK)
             return status;
     }
+    return STATUS_OK;
+}
+
+static enum status write_string(struct builder *b, const struct schema_option *option, const cJSON *item)
+{
+    size_t begin = b->text.size;
+    if (!b->resolver) {
+        buffer_append_string(&b->text, item->valuestring);
+        return STATUS_OK;
+    }
+    const struct value_text text = {.schema = b->schema,
+                                    .config = b->config,
+                                    .option = option,
+                                    .item = item,
+                                    .resolver = b->resolver,
+                                    .param = (uint32_t)(b->drafts.size / sizeof(struct draft)),
+                                    .spans = &b->spans};
+    enum status status = b->resolver->find_value != NULL && item != option->default_value
+                             ? value_text_write(&text, &b->text, b->err)
+                             : write_with_secrets(b, item->valuestring);
+    if (status != STATUS_OK)
+        return status;
     char message[128];
     if (!schema_string_fits(option, b->text.size - begin, message, sizeof message))
         return error_set(b->err, STATUS_INVALID, "%s", message);
@@ -81,7 +102,7 @@ static enum status write_value(struct builder *b, const struct schema_option *op
     enum status status = STATUS_OK;
     switch (option->type) {
     case CHRONOS_OPTION_STRING:
-        return write_string(b, option, value->valuestring);
+        return write_string(b, option, value);
     case CHRONOS_OPTION_ENUM:
         buffer_append_string(&b->text, value->valuestring);
         break;
@@ -201,6 +222,8 @@ static enum status finish(struct builder *b, struct plugin_params *ret)
                                           .value = {.data = memory + draft.value, .size = draft.value_size}};
     }
     *ret = (struct plugin_params){.items = items, .count = (uint32_t)count, .memory = memory};
+    ret->inserted_count = (uint32_t)(b->spans.size / sizeof(struct chronos_span));
+    ret->inserted = ret->inserted_count > 0 ? (void *)buffer_steal(&b->spans, NULL) : NULL;
     return STATUS_OK;
 }
 
@@ -230,7 +253,8 @@ enum status plugin_schema_params_checked(const struct plugin_schema *schema, enu
                                          const cJSON *config, const struct plugin_secret_resolver *resolver,
                                          struct plugin_params *ret, struct error *err)
 {
-    struct builder b = {.resolver = resolver, .err = err};
+    struct builder b = {.schema = schema, .config = config, .resolver = resolver, .err = err};
+    buffer_init(&b.spans, PLUGIN_PARAMS_BYTES_MAX);
     buffer_init(&b.text, PLUGIN_PARAMS_BYTES_MAX);
     buffer_init(&b.drafts, PLUGIN_PARAMS_BYTES_MAX);
     buffer_expect(&b.text, USUAL_SIZE);
@@ -242,6 +266,7 @@ enum status plugin_schema_params_checked(const struct plugin_schema *schema, enu
         explicit_bzero(b.text.data, b.text.size);
     buffer_deinit(&b.text);
     buffer_deinit(&b.drafts);
+    buffer_deinit(&b.spans);
     return status;
 }
 
@@ -253,5 +278,6 @@ void plugin_params_deinit(struct plugin_params *params)
     }
     free(params->items);
     free(params->memory);
+    free(params->inserted);
     *params = (struct plugin_params){0};
 }

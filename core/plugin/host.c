@@ -150,6 +150,30 @@ static int32_t host_log_level(const struct chronos_host *host)
 
 #define RESULT_SIZE_1_0 (offsetof(struct chronos_result, n_attributes) + sizeof(uint64_t))
 
+/* Far above what the outputs of a run may have, and far below the size of a message between processes. */
+enum { ATTRIBUTES_MAX = 1024, ATTRIBUTES_BYTES_MAX = 256 * 1024 };
+
+/* Only a success has attributes. */
+static void check_attributes(struct chronos_result *result)
+{
+    uint64_t left = ATTRIBUTES_BYTES_MAX;
+    const bool has_any = result->outcome == CHRONOS_OUTCOME_SUCCESS && result->attributes != NULL;
+    bool fit = !has_any || result->n_attributes <= ATTRIBUTES_MAX;
+    for (uint64_t i = 0; has_any && fit && i < 2 * result->n_attributes; i++) {
+        const struct chronos_bytes *part = i % 2 ? &result->attributes[i / 2].value : &result->attributes[i / 2].key;
+        fit = part->size <= left && (part->data != NULL || part->size == 0);
+        left -= fit ? part->size : 0;
+    }
+    if (!fit) {
+        result->outcome = CHRONOS_OUTCOME_FAILED;
+        result->message = "the outputs are larger than 16 KiB together, or invalid; pass the name of a file instead";
+    }
+    if (!fit || !has_any) {
+        result->attributes = NULL;
+        result->n_attributes = 0;
+    }
+}
+
 /* Copies the result into a struct of the host's size and limits every field to its range. An invalid result becomes
  * LOST, because the run has ended with an unknown result. `message` holds the text that the copy points to. */
 static struct chronos_result checked_result(struct plugin_host_data *data, uint64_t run_token,
@@ -163,8 +187,6 @@ static struct chronos_result checked_result(struct plugin_host_data *data, uint6
     }
     memcpy(&result, given, given->struct_size < sizeof result ? given->struct_size : sizeof result);
     result.struct_size = sizeof result;
-    result.attributes = NULL; /* reserved for later hosts */
-    result.n_attributes = 0;
     if (result.message) {
         (void)plugin_text_clean(message, RUN_ERROR_MAX + 1, result.message, strnlen(result.message, RUN_ERROR_MAX + 1));
         result.message = message;
@@ -181,6 +203,7 @@ static struct chronos_result checked_result(struct plugin_host_data *data, uint6
         run_misbehaviour(data, run_token, "complete() was called with a negative retry_after_ms; it is ignored");
         result.retry_after_ms = 0;
     }
+    check_attributes(&result);
     return result;
 }
 

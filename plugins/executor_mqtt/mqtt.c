@@ -49,10 +49,12 @@ static const struct chronos_executor_ops mqtt_ops = {
 #define PER_JOB CHRONOS_OPTION_PER_JOB
 
 static const struct chronos_option mqtt_options[] = {
-    {"topic", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..1024", "Topic of the message."},
+    {"topic", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED | CHRONOS_OPTION_VALUES_TOPIC, NULL, "1..1024",
+     "Topic of the message."},
     {"url", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..512",
      "The broker: mqtt://HOST:1883, or mqtts://HOST:8883 with TLS. Without a port it is one of these."},
-    {"payload", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_CONTENT, NULL, "0..131071", "Text of the message."},
+    {"payload", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_CONTENT | CHRONOS_OPTION_VALUES_DATA, NULL, "0..131071",
+     "Text of the message."},
     {"qos", CHRONOS_OPTION_INT, PER_JOB, "1", "0..2",
      "Quality of service. 0: at most once; 1: at least once; 2: exactly once."},
     {"retain", CHRONOS_OPTION_BOOL, PER_JOB, "false", NULL, "The broker keeps the message for later subscribers."},

@@ -41,7 +41,8 @@ static const struct chronos_option sql_options[] = {
     {"url", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..4096",
      "The database: postgresql://USER@HOST/NAME, with settings such as ?sslmode=verify-full."},
     {"password", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_SECRET, NULL, "1..4096", "Password of that user."},
-    {"parameters", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST | CHRONOS_OPTION_CONTENT, NULL, "1..100",
+    {"parameters", CHRONOS_OPTION_STRING,
+     PER_JOB | CHRONOS_OPTION_LIST | CHRONOS_OPTION_CONTENT | CHRONOS_OPTION_VALUES_DATA, NULL, "1..100",
      "Values of $1, $2 and so on. The text then has one statement."},
     {"connect_timeout", CHRONOS_OPTION_DURATION, PER_JOB, "10s", "1s..5m", "Timeout for connecting to each address."},
 };

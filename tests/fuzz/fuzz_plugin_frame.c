@@ -20,10 +20,11 @@ static void check_result(struct reader body)
 {
     const uint8_t *begin = body.at;
     const struct chronos_result result = wire_take_result(&body);
-    if (!reader_done(&body))
-        return;
-    wire_put_result(&again, &result);
-    CHECK(again.size == (size_t)(body.end - begin) && memcmp(again.data, begin, again.size) == 0);
+    if (reader_done(&body)) {
+        wire_put_result(&again, &result);
+        CHECK(again.size == (size_t)(body.end - begin) && memcmp(again.data, begin, again.size) == 0);
+    }
+    wire_result_deinit(&result);
 }
 
 static void check_component(struct reader body)
