@@ -70,8 +70,8 @@ struct value_reference;
 struct plugin_secret_resolver {
     enum status (*resolve)(void *arg, const char *kind, const char *name, struct buffer *out, struct error *err);
     void *arg;
-    /* The value of a parameter or output (value_places.h), or NULL. NULL: such references are plain text. Otherwise
-     * secrets in content that is JSON get its escapes, too. */
+    /* The value of a parameter or output (base/value_reference.h), or NULL. NULL: such references are plain text.
+     * Otherwise secrets in content that is JSON get its escapes, too. */
     const char *(*find_value)(void *arg, const struct value_reference *reference, bool *ret_is_json);
 };
 /* Reads secrets from environment variables and files (regular files of at most 64 KiB, without one trailing newline).

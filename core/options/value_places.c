@@ -5,46 +5,13 @@
 
 #include <chronos/plugin_json.h>
 
-#include "base/limits.h"
 #include "options/schema_internal.h"
 
 /* --- references --- */
 
-static bool is_name(const char *at, const char *end)
-{
-    const bool has_any = at < end;
-    while (at < end && ((*at >= '0' && *at <= '9') || ((*at | 0x20) >= 'a' && (*at | 0x20) <= 'z') || *at == '_'))
-        at++;
-    return has_any && at == end;
-}
-
-static bool read_reference(const char *begin, const char *end, struct value_reference *ret)
-{
-    const bool is_output = end - begin > 9 && memcmp(begin, "${output:", 9) == 0;
-    if (!is_output && !(end - begin > 8 && memcmp(begin, "${param:", 8) == 0))
-        return false;
-    const char *name = begin + (is_output ? 9 : 8), *at = name, *dot = name;
-    for (; at < end && (unsigned char)*at >= ' ' && strchr("${}\"\\", *at) == NULL; at++)
-        dot = is_output && *at == '.' ? at : dot;
-    if (at == end || *at != '}' || at - name > PLUGIN_REFERENCE_MAX || is_output != (dot > name) ||
-        !is_name(dot + is_output, at))
-        return false;
-    *ret = (struct value_reference){begin, at + 1, {name, (size_t)(at - name)}, (size_t)(dot - name)};
-    return true;
-}
-
-bool value_reference_find(const char *text, const char *at, const char *end, struct value_reference *ret)
-{
-    for (; at < end && (at = memchr(at, '$', (size_t)(end - at))) != NULL; at++)
-        if ((at == text || at[-1] != '$') && read_reference(at, end, ret))
-            return true;
-    return false;
-}
-
 static bool has_reference(const char *text)
 {
-    struct value_reference ignored;
-    return text != NULL && value_reference_find(text, text, text + strlen(text), &ignored);
+    return text != NULL && value_reference_is_in((struct bytes){text, strlen(text)});
 }
 
 bool value_references_exist(const cJSON *json)
@@ -203,8 +170,8 @@ static const char *find_problem(const struct check *c, const struct schema_optio
                    : "a parameter or output here could change what the job does; pass it as data: in an environment "
                      "variable, in the path, query or body of a request, or as a parameter of SQL";
     case VALUE_IN_URL:
-        return value_reference_find(text, text, text + strlen(text), &first) &&
-                       value_url_has_server(text, first.begin, false)
+        return value_reference_next(&(struct bytes){text, strlen(text)}, &first) &&
+                       value_url_has_server(text, first.whole.data, false)
                    ? NULL
                    : "parameters and outputs are possible in path and query; scheme, user, host and port must be fixed";
     case VALUE_IN_ARGUMENT:

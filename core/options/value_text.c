@@ -78,9 +78,8 @@ static enum status add_secret(struct writer *w, const struct secret_piece *piece
 
 static enum status refuse(const struct writer *w, const struct value_reference *reference, const char *why)
 {
-    const char *name = (const char *)reference->name.data + reference->job_size + (reference->job_size > 0);
-    return error_set(w->err, STATUS_INVALID, "the %s %.*s %s", reference->job_size > 0 ? "output" : "parameter",
-                     (int)(reference->end - 1 - name), name, why);
+    return error_set(w->err, STATUS_INVALID, "the %s %.*s %s", reference->job.size > 0 ? "output" : "parameter",
+                     (int)reference->name.size, (const char *)reference->name.data, why);
 }
 
 static bool options_have_ended(const struct value_text *job)
@@ -115,7 +114,7 @@ static enum status add_value(struct writer *w, const struct value_reference *ref
         return w->out->failed != STATUS_OK ? STATUS_OK : w->err->code; /* the caller checks `out` */
     const size_t at = w->out->size;
     const bool stands_alone = w->escape == VALUE_IN_JSON && !w->is_in_string;
-    const bool is_itself = stands_alone && (reference->job_size > 0 ? is_one_json_value(value) : is_json);
+    const bool is_itself = stands_alone && (reference->job.size > 0 ? is_one_json_value(value) : is_json);
     buffer_append(w->out, "\"", stands_alone && !is_itself);
     add_escaped(w->out, is_itself ? VALUE_IN_TEXT : w->escape, value);
     buffer_append(w->out, "\"", stands_alone && !is_itself);
@@ -127,9 +126,10 @@ static enum status add_value(struct writer *w, const struct value_reference *ref
 static enum status add_text(struct writer *w, const struct secret_piece *piece)
 {
     const char *at = piece->text, *end = at + piece->size;
-    struct value_reference reference;
-    for (; value_reference_find(w->job->item->valuestring, at, end, &reference); at = reference.end) {
-        add_literal(w, at, reference.begin);
+    const bool is_escaped = at > w->job->item->valuestring && at[-1] == '$';
+    struct bytes rest = {at + is_escaped, piece->size - is_escaped};
+    for (struct value_reference reference; value_reference_next(&rest, &reference); at = rest.data) {
+        add_literal(w, at, reference.whole.data);
         if (add_value(w, &reference) != STATUS_OK)
             return w->err->code;
     }
