@@ -133,6 +133,11 @@ enum {
     JOB_VARIABLES_MAX = 100, /* that one job names */
     JOB_PARAMS_MAX = 64,
     JOB_OUTPUTS_MAX = 64,
+    RUN_PARAMS_BYTES_MAX = 64 * 1024, /* as a list of values: names and texts, and 3 bytes for each */
+    RUN_OUTPUTS_BYTES_MAX = 16 * 1024,
+    COLLECTED_BYTES_MAX = 4 << 20, /* of the outputs that a join or a replay takes from other rounds */
+    RESUME_STEPS_MAX = 50000,
+    RESUME_MARKS_MAX = 32,    /* steps that one resume marks as done */
     JOB_VALUE_USES_MAX = 256, /* different parameters and outputs that the config of one job refers to */
     PARAM_CHOICES_MAX = 256,
     PARAM_PATTERN_MAX = 256, /* bytes */

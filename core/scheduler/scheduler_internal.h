@@ -481,6 +481,7 @@ struct pending_event {
     uint64_t serial;
     int64_t at_ms, scheduled_ms, count;
     uint64_t source, notifier; /* as in event_row */
+    struct id job;             /* likewise */
     bool in_flight, is_refused, is_repeat, is_of_round;
     struct pending_event *earlier, *later; /* a message is in the list of its job */
     struct bytes told;                     /* behind the struct */

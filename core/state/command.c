@@ -333,7 +333,7 @@ void put_report(struct buffer *out, const struct run_report *report)
     put_id(out, &report->execution);
     put_u32(out, report->attempt);
     put_u64(out, report->session);
-    put_u8(out, (uint8_t)report->kind);
+    put_u8(out, (uint8_t)(report->kind | (report->outputs.size > 0 ? REPORT_HAS_OUTPUTS : 0)));
     put_i64(out, report->started_ms);
     put_i64(out, report->duration_ms);
     put_u8(out, (uint8_t)report->outcome);
@@ -349,6 +349,8 @@ void put_report(struct buffer *out, const struct run_report *report)
     put_u64(out, report->output_bytes);
     put_u8(out, report->output_truncated);
     buffer_append(out, report->output_digest, sizeof report->output_digest);
+    if (report->outputs.size > 0)
+        put_blob(out, report->outputs.data, report->outputs.size);
 }
 
 void report_encode(const struct run_report *items, uint32_t count, struct buffer *out)
@@ -480,6 +482,12 @@ void trigger_cause_encode(const struct trigger_cause *cause, struct buffer *comm
         command_add_field(command, COMMAND_FIELD_REPLAYED, (struct bytes){cause->replayed.bytes, ID_SIZE});
     if (!id_is_zero(&cause->failed_hosts_of))
         command_add_field(command, COMMAND_FIELD_FAILED_HOSTS, (struct bytes){cause->failed_hosts_of.bytes, ID_SIZE});
+    if (cause->params.size > 0)
+        command_add_field(command, COMMAND_FIELD_PARAMS, cause->params);
+    if (cause->defaults.size > 0)
+        command_add_field(command, COMMAND_FIELD_DEFAULTS, cause->defaults);
+    if (cause->outputs.size > 0)
+        command_add_field(command, COMMAND_FIELD_OUTPUTS, cause->outputs);
 }
 
 static void end_without_fields(struct buffer *out)

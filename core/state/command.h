@@ -65,7 +65,9 @@ enum command_type {
     COMMAND_INVENTORY = 47,
     COMMAND_CALLS = 48, /* this one and the next: state/calls/calls.h */
     COMMAND_CALLS_TAKE = 49,
-    COMMAND_APPROVE = 50, /* state/approval.h */
+    COMMAND_APPROVE = 50,      /* state/approval.h */
+    COMMAND_ROUND_CANCEL = 51, /* this one and the next: state/rounds/resume.h */
+    COMMAND_ROUND_RESUME = 52,
 };
 enum {
     COMMAND_FORMAT = 1,
@@ -108,6 +110,9 @@ enum {
     COMMAND_FIELD_LINK = COMMAND_FIELD_OWN + 5,
     COMMAND_FIELD_REPLAYED = COMMAND_FIELD_OWN + 6,
     COMMAND_FIELD_FAILED_HOSTS = COMMAND_FIELD_OWN + 7,
+    COMMAND_FIELD_PARAMS = COMMAND_FIELD_OWN + 8,
+    COMMAND_FIELD_DEFAULTS = COMMAND_FIELD_OWN + 9,
+    COMMAND_FIELD_OUTPUTS = COMMAND_FIELD_OWN + 10,
 };
 /* Adds a field of the command's type; in ascending order. A command of format 1 becomes one of format 2. */
 void command_add_field(struct buffer *command, uint16_t tag, struct bytes value);
@@ -279,6 +284,10 @@ struct trigger_cause {
         struct event_key key;
         bool is_last;
     } * events;
+    /* Level 3: lists of values (state/rows/values.h), each of at most RUN_PARAMS_BYTES_MAX; borrowed. */
+    struct bytes params;   /* that the trigger gives; REPLAY: execution_row.params of the run */
+    struct bytes defaults; /* of inherited parameters: they count last, and do not prevent a repair */
+    struct bytes outputs;  /* that the trigger gives for ancestors, named "job_ID.name" */
 };
 void trigger_cause_encode(const struct trigger_cause *cause, struct buffer *command);
 
@@ -320,6 +329,9 @@ struct run_report {
     uint64_t output_bytes;                       /* of the whole output */
     bool output_truncated;                       /* head and tail do not cover the whole output */
     uint8_t output_digest[32];                   /* SHA-256 of the captured output; zero: none */
+    /* Level 3, of a success: a valid list of values (state/rows/values.h) of at most RUN_OUTPUTS_BYTES_MAX. An attempt
+     * that ends with one of skip_exit_codes is reported as it is, or as a success: apply looks at `exit_code`. */
+    struct bytes outputs;
 };
 void report_encode(const struct run_report *items, uint32_t count, struct buffer *out);
 

@@ -35,7 +35,7 @@ static void take_text_field(struct reader *fields, struct bytes value, char *out
 static uint16_t own_count(enum command_type type)
 {
     if (type == COMMAND_TRIGGER)
-        return COMMAND_FIELD_FAILED_HOSTS - COMMAND_FIELD_OWN + 1;
+        return COMMAND_FIELD_OUTPUTS - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_JOB_PUT)
         return COMMAND_FIELD_SHOWN - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_SWEEP)
@@ -262,7 +262,8 @@ void take_report(struct reader *r, struct run_report *ret)
     *ret = (struct run_report){.execution = take_known_id(r)};
     ret->attempt = take_u32(r);
     ret->session = take_u64(r);
-    ret->kind = (enum report_kind)take_enum(r, REPORT_WAITS + 1);
+    const uint8_t kind = take_u8(r);
+    ret->kind = (enum report_kind)(kind & ~REPORT_HAS_OUTPUTS);
     ret->started_ms = take_i64(r);
     ret->duration_ms = take_i64(r);
     ret->outcome = (enum run_status)take_enum(r, RUN_STATUS_COUNT);
@@ -278,9 +279,13 @@ void take_report(struct reader *r, struct run_report *ret)
     ret->output_bytes = take_u64(r);
     ret->output_truncated = take_bool(r);
     take_raw(r, ret->output_digest, sizeof ret->output_digest);
+    if ((kind & REPORT_HAS_OUTPUTS) != 0)
+        ret->outputs = take_blob(r);
+    if (ret->outcome != RUN_SUCCESS || ret->outputs.size > RUN_OUTPUTS_BYTES_MAX)
+        ret->outputs = (struct bytes){NULL, 0};
     cut_output(ret);
     bool ended = ret->kind != REPORT_FINISHED || (run_status_terminal(ret->outcome) && ret->outcome != RUN_SKIPPED);
-    if (ret->kind < REPORT_STARTED || !ended)
+    if (ret->kind < REPORT_STARTED || ret->kind > REPORT_WAITS || !ended)
         r->failed = true;
 }
 
@@ -375,6 +380,12 @@ bool take_trigger_cause(const struct command_own *own, struct trigger_cause *ret
     *ret = (struct trigger_cause){.trigger = TRIGGER_MANUAL};
     ret->no_dependents = own_value(own, COMMAND_FIELD_NO_DEPENDENTS)->data != NULL;
     ret->link = *own_value(own, COMMAND_FIELD_LINK);
+    ret->params = *own_value(own, COMMAND_FIELD_PARAMS);
+    ret->defaults = *own_value(own, COMMAND_FIELD_DEFAULTS);
+    ret->outputs = *own_value(own, COMMAND_FIELD_OUTPUTS);
+    if (ret->params.size > RUN_PARAMS_BYTES_MAX || ret->defaults.size > RUN_PARAMS_BYTES_MAX ||
+        ret->outputs.size > RUN_PARAMS_BYTES_MAX)
+        return false;
     ret->event_count = (uint32_t)(events->size / CAUSED_EVENT_SIZE);
     if (trigger->data != NULL && (trigger->size != 1 || *(const uint8_t *)trigger->data >= RUN_TRIGGER_COUNT))
         return false;

@@ -44,7 +44,7 @@ struct restore take_restore(struct reader *r);
 /* Everything after the header: with command_is_idempotent the key first, then the body, then the fields of format 2. */
 struct reader command_body(struct bytes command);
 /* Fields of one type of command, COMMAND_FIELD_OWN and later ones. */
-enum { COMMAND_OWN_MAX = 8 };
+enum { COMMAND_OWN_MAX = 12 };
 struct command_own {
     struct bytes values[COMMAND_OWN_MAX]; /* by tag - COMMAND_FIELD_OWN; data NULL: not given */
 };
@@ -74,6 +74,7 @@ void take_idempotency(struct reader *r, struct idempotency *ret);
 
 /* command.c: for the encoders of state/hosts/commands.h */
 void put_tagged_header(struct buffer *out, enum command_type type);
+enum { REPORT_HAS_OUTPUTS = 0x80 }; /* in the byte of its kind: a blob follows the report */
 void put_report(struct buffer *out, const struct run_report *report);
 
 #endif

@@ -414,6 +414,8 @@ static enum status new_state(struct store *store, bool may_found, struct state *
     buffer_init(&state->host_row, ROW_BYTES_MAX);
     buffer_init(&state->plan_row, ROW_BYTES_MAX);
     buffer_init(&state->copied_row, ROW_BYTES_MAX);
+    buffer_init(&state->params, ROW_BYTES_MAX);
+    buffer_init(&state->people, ROW_BYTES_MAX);
     enum status status = open_state(state, may_found, err);
     if (status) {
         state_free(state);
@@ -450,6 +452,8 @@ void state_free(struct state *state)
     buffer_deinit(&state->host_row);
     buffer_deinit(&state->plan_row);
     buffer_deinit(&state->copied_row);
+    buffer_deinit(&state->params);
+    buffer_deinit(&state->people);
     free(state->open_runs);
     free(state);
 }

@@ -90,6 +90,8 @@ enum state_change_kind {
      * empty: it is deleted */
     CHANGE_COPY,
     CHANGE_CALLS, /* serial, `row` = struct call_counts, encoded; empty: the job has no calls */
+    /* `execution` = a listed round that begins, is open again or has ended; serial of its first job, round_status */
+    CHANGE_ROUND,
 };
 struct state_change {
     enum state_change_kind kind;

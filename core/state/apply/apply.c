@@ -136,6 +136,9 @@ static enum status dispatch(struct apply *a, enum command_type type)
 
     case COMMAND_INVENTORY:
         return apply_inventory(a);
+    case COMMAND_ROUND_CANCEL:
+    case COMMAND_ROUND_RESUME:
+        break;
     case COMMAND_APPROVE:
         return a->is_level_3 ? apply_approve(a) : apply_malformed(a);
     case COMMAND_CALLS:

@@ -80,6 +80,8 @@ static enum status put_execution(struct apply *a, const struct open_run *run, co
         .overrides = a->is_tagged ? run->overrides : (struct bytes){NULL, 0},
         .link = run->extras.link,
         .round = run->extras.round,
+        .params = run->extras.params,
+        .triggered_by = run->extras.triggered_by,
     };
     buffer_clear(&state->row);
     execution_row_encode(&execution, &state->row);

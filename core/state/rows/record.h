@@ -96,7 +96,10 @@ enum {
     X(HOST_RESTART, "host_restart", "The host restarted before the run ended.")                                        \
     X(APPROVAL, "approval", "The run waits until a person approves or refuses it.")                                    \
     X(REFUSED, "refused", "A person refused the run.")                                                                 \
-    X(APPROVAL_TIMEOUT, "approval_timeout", "Nobody approved the run within approval.timeout.")
+    X(APPROVAL_TIMEOUT, "approval_timeout", "Nobody approved the run within approval.timeout.")                        \
+    X(SKIPS_REST, "skips_rest", "The exit code is one of skip_exit_codes, so the jobs below get no run.")              \
+    X(ROUND_CANCELLED, "round_cancelled", "A user cancelled the round.")                                               \
+    X(MARKED_DONE, "marked_done", "A user marked the step as done.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")
@@ -323,7 +326,8 @@ struct execution_row {
     struct bytes json; /* borrowed */
     /* Feature level 2: as in struct open_run, for a replay, and as in struct run_extras; borrowed. */
     struct bytes overrides, link;
-    struct id round; /* feature level 3; zero: the run began its round */
+    struct id round;                   /* feature level 3; zero: the run may have begun its round */
+    struct bytes params, triggered_by; /* feature level 3: as in struct run_extras; borrowed */
 };
 void execution_row_encode(const struct execution_row *row, struct buffer *out);
 must_use enum status execution_row_decode(struct bytes row, struct execution_row *ret, struct error *err);

@@ -57,8 +57,9 @@ struct run_end {
     struct bytes output_head, output_tail;
     uint64_t output_bytes;
     bool output_truncated;
-    const char *error; /* of a run without an attempt; NULL: none */
-    bool names_round;  /* feature level 3 */
+    const char *error;    /* of a run without an attempt; NULL: none */
+    bool names_round;     /* feature level 3 */
+    struct bytes outputs; /* feature level 3, of a success: values (values.h) */
 };
 const char *run_error(const struct open_run *run, const struct run_end *end); /* "": none */
 /* Writes an ended run as the API returns it. `scratch` is a buffer for the output's text. */

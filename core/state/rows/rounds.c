@@ -8,8 +8,25 @@
 
 /* Tags are on disk: append only. */
 static const struct member_field round_fields[] = {
-    INT(1, round_row, active),      INT(2, round_row, waiting), INT(3, round_row, is_kept),
-    INT(4, round_row, is_restored), ID(5, round_row, backfill), INT(6, round_row, backfill_serial),
+    INT(1, round_row, active),           INT(2, round_row, waiting),
+    INT(3, round_row, is_kept),          INT(4, round_row, is_restored),
+    ID(5, round_row, backfill),          INT(6, round_row, backfill_serial),
+    INT(7, round_row, is_listed),        INT(8, round_row, first),
+    INT(9, round_row, trigger),          INT(10, round_row, scheduled_ms),
+    STRING(11, round_row, triggered_by), ID(12, round_row, link),
+    INT(13, round_row, started_ms),      INT(14, round_row, completed_ms),
+    INT(15, round_row, resumes),         INT(16, round_row, restarts),
+    INT(17, round_row, is_cancelled),    INT(18, round_row, runs),
+    INT(19, round_row, lost_parts),      INT(20, round_row, failures),
+    INT(21, round_row, is_deleted),      INT(22, round_row, has_params),
+    INT(23, round_row, has_people),      INT(24, round_row, value_bytes),
+    INT(25, round_row, charged_bytes),   INT(26, round_row, work),
+    INT(27, round_row, work_cursor),     INT(28, round_row, cancel_cursor),
+    INT(40, round_row, counts[0]),       INT(42, round_row, counts[2]),
+    INT(43, round_row, counts[3]),       INT(44, round_row, counts[4]),
+    INT(45, round_row, counts[5]),       INT(46, round_row, counts[6]),
+    INT(47, round_row, counts[7]),       INT(48, round_row, counts[8]),
+    INT(49, round_row, counts[9]),
 };
 static const struct member_field step_fields[] = {
     INT(1, step_row, scheduled_ms), INT(2, step_row, origin),      INT(3, step_row, source),
@@ -18,8 +35,12 @@ static const struct member_field step_fields[] = {
     INT(10, step_row, end.status),  INT(11, step_row, end.reason), INT(12, step_row, end.is_planned),
     INT(13, step_row, end.culprit), INT(14, step_row, end.cause),  INT(15, step_row, run_ms),
     INT(16, step_row, attempts),    ID(17, step_row, execution),   STRING(18, step_row, error),
-    STRING(19, step_row, nodes),    INT(20, step_row, delay_ms),
+    STRING(19, step_row, nodes),    INT(20, step_row, delay_ms),   ID(21, step_row, newest_run),
+    INT(22, step_row, job_version), INT(23, step_row, started_ms), INT(24, step_row, completed_ms),
+    INT(25, step_row, counted),
 };
+static_assert(STEP_STATUS_COUNT == 10, "each count has a tag");
+static const struct member_field values_fields[] = {BYTES(1, values_row, list), ID(2, values_row, from)};
 static const struct member_field health_fields[] = {
     INT(1, health_row, troubles),
     INT(2, health_row, failed.since_ms),
@@ -76,20 +97,58 @@ static enum status impossible(const char *table, struct error *err)
 
 /* --- rounds --- */
 
+static bool has_serial_first(enum round_key_kind kind)
+{
+    return kind == ROUND_KEY_WAITING || kind == ROUND_KEY_LISTED;
+}
+
+struct round_key round_key(enum round_key_kind kind, const struct id *round, uint64_t serial)
+{
+    struct round_key key = {{(uint8_t)kind}};
+    memcpy(key.bytes + 1 + (has_serial_first(kind) ? SERIAL_KEY_SIZE : 0), round->bytes, ID_SIZE);
+    store_be64(key.bytes + 1 + (has_serial_first(kind) ? 0 : ID_SIZE), serial);
+    return key;
+}
+
+bool round_key_read(struct bytes key, enum round_key_kind *ret_kind, struct id *ret_round, uint64_t *ret_serial)
+{
+    const uint8_t *at = key.data;
+    if (key.size != sizeof(struct round_key) || *at < ROUND_KEY_STEP || *at >= ROUND_KEY_END)
+        return false;
+    *ret_kind = (enum round_key_kind)at[0];
+    memcpy(ret_round->bytes, at + 1 + (has_serial_first(*ret_kind) ? SERIAL_KEY_SIZE : 0), ID_SIZE);
+    *ret_serial = load_be64(at + 1 + (has_serial_first(*ret_kind) ? 0 : ID_SIZE));
+    return true;
+}
+
 struct round_key round_key_step(const struct id *round, uint64_t serial)
 {
-    struct round_key key = {{ROUND_KEY_STEP}};
-    memcpy(key.bytes + 1, round->bytes, ID_SIZE);
-    store_be64(key.bytes + 1 + ID_SIZE, serial);
-    return key;
+    return round_key(ROUND_KEY_STEP, round, serial);
 }
 
 struct round_key round_key_waiting(uint64_t serial, const struct id *round)
 {
-    struct round_key key = {{ROUND_KEY_WAITING}};
-    store_be64(key.bytes + 1, serial);
-    memcpy(key.bytes + 1 + SERIAL_KEY_SIZE, round->bytes, ID_SIZE);
-    return key;
+    return round_key(ROUND_KEY_WAITING, round, serial);
+}
+
+enum run_status round_status(const struct round_row *row)
+{
+    const int64_t *counts = row->counts;
+    if (row->active > 0)
+        return RUN_RUNNING;
+    if (counts[RUN_FAILED] + counts[RUN_TIMEOUT] + counts[RUN_LOST] > 0)
+        return RUN_FAILED;
+    if (counts[RUN_CANCELLED] > 0)
+        return RUN_CANCELLED;
+    return counts[RUN_SKIPPED] > 0 || counts[RUN_SUCCESS] == 0 ? RUN_SKIPPED : RUN_SUCCESS;
+}
+
+int64_t round_step_count(const struct round_row *row)
+{
+    int64_t count = 0;
+    for (int i = 0; i < STEP_STATUS_COUNT; i++)
+        count += row->counts[i];
+    return count;
 }
 
 void round_row_encode(const struct round_row *row, struct buffer *out)
@@ -101,7 +160,8 @@ enum status round_row_decode(struct bytes row, struct round_row *ret, struct err
 {
     struct round_row round = {.active = 0};
     enum status status = take_fields_row(row, "rounds", &round, round_fields, COUNT(round_fields), err);
-    if (!status && (round.active < 0 || round.waiting < 0))
+    if (!status &&
+        (round.active < 0 || round.waiting < 0 || !is_below(round.trigger, RUN_TRIGGER_COUNT) || round.work_cursor < 0))
         return impossible("rounds", err);
     if (!status)
         *ret = round;
@@ -123,7 +183,8 @@ enum status step_row_decode(struct bytes row, struct step_row *ret, struct error
 {
     struct step_row step = {.open = 0};
     enum status status = take_fields_row(row, "rounds", &step, step_fields, COUNT(step_fields), err);
-    if (!status && (step.open < 0 || !step_end_is_possible(&step.end)))
+    if (!status &&
+        (step.open < 0 || !is_below(step.counted, STEP_STATUS_COUNT + 1) || !step_end_is_possible(&step.end)))
         return impossible("rounds", err);
     if (!status)
         *ret = step;
@@ -135,9 +196,36 @@ bool step_has_result(const struct step_row *step)
     return step->open == 0 && !step->is_waiting;
 }
 
+int step_status(const struct step_row *step)
+{
+    if (!step_has_result(step))
+        return step->open > 0 ? RUN_PENDING : STEP_WAITING;
+    if (step->end.status != RUN_SKIPPED)
+        return (int)step->end.status;
+    return step->end.is_planned                         ? STEP_NOT_PLANNED
+           : step->end.reason == REASON_ROUND_CANCELLED ? RUN_CANCELLED
+                                                        : RUN_SKIPPED;
+}
+
+void values_row_encode(const struct values_row *row, struct buffer *out)
+{
+    put_fields_row(out, row, values_fields, COUNT(values_fields));
+}
+
+enum status values_row_decode(struct bytes row, struct values_row *ret, struct error *err)
+{
+    struct values_row values = {.list = {NULL, 0}};
+    enum status status = take_fields_row(row, "rounds", &values, values_fields, COUNT(values_fields), err);
+    if (!status)
+        *ret = values;
+    return status;
+}
+
 enum step_verdict step_verdict(enum link_on on, const struct step_end *parent)
 {
     bool has_failed = run_status_is_failure((enum run_status)parent->status);
+    if (parent->reason == REASON_SKIPS_REST)
+        return VERDICT_NOT_PLANNED;
     if (on == LINK_ON_FAILED)
         return has_failed ? VERDICT_RUNS : VERDICT_NOT_PLANNED;
     if (parent->status == RUN_SUCCESS || (on == LINK_ON_ANY && has_failed))
@@ -155,6 +243,10 @@ const char *step_end_words(const struct step_end *end)
                                                        [RUN_CANCELLED] = "was cancelled",
                                                        [RUN_LOST] = "was lost",
                                                        [RUN_SKIPPED] = "was skipped"};
+    if (end->reason == REASON_SKIPS_REST)
+        return "ended with one of its skip_exit_codes";
+    if (end->reason == REASON_ROUND_CANCELLED)
+        return ends[RUN_CANCELLED];
     if (end->status == RUN_SKIPPED && end->reason == REASON_DISABLED)
         return "was disabled";
     if (end->status == RUN_SKIPPED && end->reason == REASON_PAUSED)

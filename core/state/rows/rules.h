@@ -103,7 +103,7 @@ struct run_extras {
     int64_t ping_rid;           /* level 3: see struct ping */
     struct bytes link;          /* RUN_LINK_SIZE bytes: the span of the request that asked for the run */
     /* Feature level 3: */
-    struct id round;          /* zero: the run begins its round */
+    struct id round;          /* zero, or its own id: the run begins its round */
     int64_t round_flags;      /* rounds.h; those that follow from the trigger are left out */
     struct bytes alerts;      /* of a notification: serials of the jobs that it is about, 8 bytes each */
     int64_t fencing_number;   /* of the newest attempt; 0: it got no lock */
@@ -114,6 +114,9 @@ struct run_extras {
     struct id call_id;        /* the same for all runs of the call */
     int64_t call_losses;      /* earlier runs of the call that were lost */
     struct run_approval approval;
+    /* Values (values.h). Whoever calls begin_run sets the given ones, and that adds those of the round and the job. */
+    struct bytes params;
+    struct bytes triggered_by; /* one text: who asked for this very run; empty: nobody, or not known */
 };
 enum { ON_ONE_HOST = 1, ON_ALL_HOSTS = 2 };
 enum { WARNED_AT_LEVEL_2 = 1, WARNED_AS_SLOW = 2 /* it counts in the job's row of `health` */ };
@@ -268,7 +271,7 @@ struct event_row {
     /* Feature level 3. DEPENDENTS and START name their step; START with a `reason` asks for a skipped run. */
     struct id round;
     int64_t source;     /* DEPENDENTS: as in struct step_row; `count` has the step's `results` */
-    struct id job;      /* of a message */
+    struct id job;      /* of a message; of a START: a resume asks for this run */
     int64_t notifier;   /* serial of the one notifier that owes it; 0: it is for all */
     struct bytes nodes; /* one text: those that failed (health.h) */
 };

@@ -50,7 +50,8 @@ bool run_is_old(const struct open_run *run)
 
 bool run_keeps_turn(const struct open_run *run)
 {
-    return (run->trigger == TRIGGER_DEPENDENCY && (run->extras.round_flags & ROUND_WAITS) != 0) ||
+    return (run->extras.round_flags & STEP_IS_RESUMED) != 0 ||
+           (run->trigger == TRIGGER_DEPENDENCY && (run->extras.round_flags & ROUND_WAITS) != 0) ||
            run->extras.approval.state != APPROVAL_NONE;
 }
 
@@ -159,12 +160,19 @@ enum status open_run_decode(const struct id *key, struct bytes row, struct open_
     return STATUS_OK;
 }
 
-enum { EXECUTION_FIELD_OVERRIDES = 1, EXECUTION_FIELD_LINK = 2, EXECUTION_FIELD_ROUND = 3 };
+enum {
+    EXECUTION_FIELD_OVERRIDES = 1,
+    EXECUTION_FIELD_LINK = 2,
+    EXECUTION_FIELD_ROUND = 3,
+    EXECUTION_FIELD_PARAMS = 4,
+    EXECUTION_FIELD_TRIGGERED_BY = 5
+};
 
 void execution_row_encode(const struct execution_row *row, struct buffer *out)
 {
     bool has_round = !id_is_zero(&row->round);
-    bool is_tagged = row->trigger > TRIGGER_REPLAY || row->overrides.size > 0 || row->link.size > 0 || has_round;
+    bool is_tagged = row->trigger > TRIGGER_REPLAY || row->overrides.size > 0 || row->link.size > 0 || has_round ||
+                     row->params.size > 0 || row->triggered_by.size > 0;
     put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_u8(out, (uint8_t)row->status);
     put_u8(out, (uint8_t)row->trigger);
@@ -182,6 +190,10 @@ void execution_row_encode(const struct execution_row *row, struct buffer *out)
         put_field(out, EXECUTION_FIELD_LINK, row->link);
     if (has_round)
         put_field(out, EXECUTION_FIELD_ROUND, (struct bytes){row->round.bytes, ID_SIZE});
+    if (row->params.size > 0)
+        put_field(out, EXECUTION_FIELD_PARAMS, row->params);
+    if (row->triggered_by.size > 0)
+        put_field(out, EXECUTION_FIELD_TRIGGERED_BY, row->triggered_by);
     fields_end(out, begin);
 }
 
@@ -209,6 +221,11 @@ enum status execution_row_decode(struct bytes bytes, struct execution_row *ret, 
             row.link = value;
         else if (tag == EXECUTION_FIELD_ROUND && value.size == ID_SIZE)
             memcpy(row.round.bytes, value.data, ID_SIZE);
+        else if (tag == EXECUTION_FIELD_PARAMS)
+            row.params = value;
+        else if (tag == EXECUTION_FIELD_TRIGGERED_BY && value.size > 0 &&
+                 ((const char *)value.data)[value.size - 1] == '\0')
+            row.triggered_by = value;
     r.failed |= fields.failed;
     status = row_close(&r, "executions", err);
     if (status)

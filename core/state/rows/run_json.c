@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "state/hosts/rollout.h"
 #include "state/rows/record_internal.h"
+#include "state/rows/values.h"
 
 static void member_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id)
 {
@@ -131,6 +132,7 @@ static void write_cause(struct json_writer *w, const struct run_extras *extras)
         }
         json_array_end(w);
     }
+    values_write(w, "params", extras->params);
     if (extras->context.size > 0) {
         json_key(w, "context");
         json_raw(w, extras->context.data, extras->context.size);
@@ -179,6 +181,7 @@ void execution_json(const struct open_run *run, const struct run_end *end, struc
     if (end->names_round)
         member_id(&w, "round", EXECUTION_ID_PREFIX, run_round(run));
     write_cause(&w, &run->extras);
+    values_write(&w, "outputs", end->outputs);
     json_object_end(&w);
 }
 

@@ -215,6 +215,7 @@ static void mirror_change(struct mirror *mirror, const struct state_change *chan
     case CHANGE_HOST_RUN:
     case CHANGE_COPY:
     case CHANGE_CALLS:
+    case CHANGE_ROUND:
     case CHANGE_PAUSED_NAME:
     case CHANGE_PLUGIN:
     case CHANGE_NODE:

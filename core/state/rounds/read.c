@@ -1,0 +1,278 @@
+#include "state/rounds/read.h"
+
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "state/selection.h"
+#include "state/state_internal.h"
+
+static enum status get(struct state_view *view, struct round_key key, struct bytes *ret, struct error *err)
+{
+    enum status status = store_get(&view->txn, view->state->tables[STATE_ROUNDS], KEY_BYTES(key), ret, err);
+    return !status || status == STATUS_NOT_FOUND ? status : state_wrap_row(err, STATE_ROUNDS, KEY_BYTES(key));
+}
+
+enum status state_get_round(struct state_view *view, const struct id *round, struct round_row *ret, struct error *err)
+{
+    const struct round_key key = round_key_step(round, 0);
+    struct bytes row;
+    enum status status = get(view, key, &row, err);
+    if (!status && round_row_decode(row, ret, err))
+        return state_wrap_row(err, STATE_ROUNDS, KEY_BYTES(key));
+    return !status && ret->is_deleted ? STATUS_NOT_FOUND : status;
+}
+
+/* --- a run without rows --- */
+
+static void copy_member(struct bytes run, const char *name, char *out, size_t out_size)
+{
+    cJSON *member = document_member_parse(run, name);
+    (void)snprintf(out, out_size, "%s", cJSON_IsString(member) ? member->valuestring : "");
+    cJSON_Delete(member);
+}
+
+static void take_ended(const struct execution_row *run, struct round *round)
+{
+    struct step_row *step = &round->single;
+    struct error ignored;
+    char reason[32];
+    const struct bytes started = document_member_text(run->json, "started_at");
+    cJSON *version = document_member_parse(run->json, "job_version");
+    cJSON *attempts = document_member_parse(run->json, "attempts");
+    const cJSON *last =
+        cJSON_GetObjectItemCaseSensitive(cJSON_GetArrayItem(attempts, cJSON_GetArraySize(attempts) - 1), "attempt");
+    copy_member(run->json, "reason", reason, sizeof reason);
+    copy_member(run->json, "error", step->error, sizeof step->error);
+    step->end = step_end_of(run->serial, run->status, reason_parse(reason));
+    step->execution = round->id;
+    step->results = round->row.runs = 1;
+    step->followed = INT64_MAX;
+    step->attempts = last != NULL ? last->valueint : 0;
+    step->job_version = version != NULL && run->overrides.size == 0 ? version->valueint : 0;
+    if (started.size == 0 || time_parse(started.data, started.size, &step->started_ms, &ignored))
+        step->started_ms = 0;
+    round->row.completed_ms = step->completed_ms = run->completed_ms;
+    cJSON_Delete(version);
+    cJSON_Delete(attempts);
+}
+
+/* `run` has the status PENDING if it is open. */
+static void make_single(const struct execution_row *run, struct round *round)
+{
+    const char *by = texts_next(run->triggered_by, NULL);
+    struct round_row *row = &round->row;
+    struct step_row *step = &round->single;
+    round->is_single = true;
+    *row =
+        (struct round_row){.first = (int64_t)run->serial, .trigger = run->trigger, .scheduled_ms = run->scheduled_ms};
+    (void)snprintf(row->triggered_by, sizeof row->triggered_by, "%s", by != NULL ? by : "");
+    if (run->link.size == sizeof row->link)
+        memcpy(row->link, run->link.data, sizeof row->link);
+    step->run_ms = step->scheduled_ms = run->scheduled_ms;
+    step->origin = row->first;
+    step->newest_run = round->id;
+    row->active = step->open = run->status == RUN_PENDING;
+    if (!step->open)
+        take_ended(run, round);
+    row->started_ms = step->started_ms;
+    row->counts[step_status(step)] = 1;
+}
+
+static enum status get_run(struct state_view *view, const struct id *id, struct execution_row *ret, struct error *err)
+{
+    struct open_run open;
+    enum status status = state_get_execution(view, id, ret, err);
+    if (status != STATUS_NOT_FOUND || (status = state_get_open(view, id, &open, err)))
+        return status;
+    *ret = (struct execution_row){.status = RUN_PENDING,
+                                  .trigger = open.trigger,
+                                  .serial = open.serial,
+                                  .scheduled_ms = open.scheduled_ms,
+                                  .link = open.extras.link,
+                                  .round = open.extras.round,
+                                  .params = open.extras.params,
+                                  .triggered_by = open.extras.triggered_by};
+    return STATUS_OK;
+}
+
+enum status state_find_round(struct state_view *view, const struct id *id, struct round *ret, struct error *err)
+{
+    struct execution_row run;
+    *ret = (struct round){.id = *id};
+    enum status status = state_get_round(view, id, &ret->row, err);
+    if (status != STATUS_NOT_FOUND || (status = get_run(view, id, &run, err)))
+        return status;
+    ret->id = run.round;
+    status = state_get_round(view, &ret->id, &ret->row, err);
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    ret->id = *id;
+    status = get_run(view, id, &run, err); /* what it had borrowed is gone */
+    if (!status)
+        make_single(&run, ret);
+    return status;
+}
+
+/* --- walks --- */
+
+struct seek {
+    bool is_found;
+    enum round_key_kind kind;
+    struct id round;
+    uint64_t serial;
+};
+
+static bool take_key(void *arg, struct bytes key, struct bytes row)
+{
+    struct seek *seek = arg;
+    (void)row;
+    seek->is_found = round_key_read(key, &seek->kind, &seek->round, &seek->serial);
+    return false;
+}
+
+static enum status seek_key(struct state_view *view, struct bytes from, bool descending, struct seek *ret,
+                            struct error *err)
+{
+    *ret = (struct seek){.is_found = false};
+    enum status status = state_walk_table(view, STATE_ROUNDS, from, descending, take_key, ret, err);
+    return status || (ret->is_found && ret->kind == *(const uint8_t *)from.data) ? status : STATUS_NOT_FOUND;
+}
+
+enum status round_next_serial(struct state_view *view, enum round_key_kind kind, const struct id *round, uint64_t after,
+                              uint64_t *ret, struct error *err)
+{
+    const struct round_key from = round_key(kind, round, after + 1);
+    struct seek seek;
+    enum status status = seek_key(view, KEY_BYTES(from), false, &seek, err);
+    if (status || id_compare(&seek.round, round) != 0)
+        return status ? status : STATUS_NOT_FOUND;
+    *ret = seek.serial;
+    return STATUS_OK;
+}
+
+enum status state_next_step(struct state_view *view, const struct round *round, uint64_t after, uint64_t *ret_serial,
+                            struct step_row *ret, struct error *err)
+{
+    if (!round->is_single) {
+        enum status status = round_next_serial(view, ROUND_KEY_STEP, &round->id, after, ret_serial, err);
+        return status ? status : state_get_step(view, &round->id, *ret_serial, ret, err);
+    }
+    if (after >= (uint64_t)round->row.first)
+        return STATUS_NOT_FOUND;
+    *ret_serial = (uint64_t)round->row.first;
+    *ret = round->single;
+    return STATUS_OK;
+}
+
+/* The id before; zero becomes the highest. */
+static struct id id_before(struct id id)
+{
+    for (size_t i = ID_SIZE; i > 0 && id.bytes[i - 1]-- == 0; i--)
+        continue;
+    return id;
+}
+
+enum status state_previous_round(struct state_view *view, uint64_t serial, const struct id *before, struct round *ret,
+                                 struct error *err)
+{
+    struct seek seek = {.round = *before};
+    enum status status;
+    do {
+        const struct id highest = id_before(seek.round);
+        const struct round_key from = round_key(ROUND_KEY_LISTED, &highest, serial);
+        status = seek_key(view, KEY_BYTES(from), true, &seek, err);
+        if (status || seek.serial != serial || id_is_zero(&seek.round))
+            return status ? status : STATUS_NOT_FOUND;
+        *ret = (struct round){.id = seek.round};
+        status = state_get_round(view, &seek.round, &ret->row, err);
+    } while (status == STATUS_NOT_FOUND); /* retention is deleting it */
+    return status;
+}
+
+/* --- values --- */
+
+enum status round_get_values(struct state_view *view, struct round_key key, struct values_row *ret, struct error *err)
+{
+    struct bytes row;
+    *ret = (struct values_row){.list = {NULL, 0}};
+    enum status status = get(view, key, &row, err);
+    if (!status && values_row_decode(row, ret, err))
+        return state_wrap_row(err, STATE_ROUNDS, KEY_BYTES(key));
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status state_get_step_params(struct state_view *view, const struct round *round, uint64_t serial,
+                                  struct bytes *ret, struct error *err)
+{
+    struct execution_row run = {.params = {NULL, 0}};
+    struct values_row values = {.list = {NULL, 0}};
+    enum status status = round->is_single
+                             ? get_run(view, &round->id, &run, err)
+                             : round_get_values(view, round_key(ROUND_KEY_PARAMS, &round->id, serial), &values, err);
+    *ret = round->is_single ? run.params : values.list;
+    return status;
+}
+
+/* Outputs of another round stand in only while the job has no step in this one. */
+enum status state_get_outputs(struct state_view *view, const struct id *round, uint64_t serial, struct bytes *ret,
+                              struct error *err)
+{
+    struct values_row values = {.list = {NULL, 0}};
+    struct bytes ignored;
+    enum status status = get(view, round_key_step(round, serial), &ignored, err);
+    const bool has_step = status == STATUS_OK;
+    if (!status || status == STATUS_NOT_FOUND)
+        status = round_get_values(view, round_key(ROUND_KEY_OUTPUTS, round, serial), &values, err);
+    *ret = has_step && !id_is_zero(&values.from) ? (struct bytes){NULL, 0} : values.list;
+    return status;
+}
+
+enum status state_find_output(struct state_view *view, const struct id *round, const struct id *job, const char *name,
+                              struct value *ret, struct error *err)
+{
+    struct job_row row;
+    struct bytes outputs;
+    enum status status = state_get_job(view, job, &row, err);
+    if (!status)
+        status = state_get_outputs(view, round, row.serial, &outputs, err);
+    return status || values_find(outputs, name, ret) ? status : STATUS_NOT_FOUND;
+}
+
+/* --- repairs --- */
+
+/* The tally of a job without dependents does not follow its rounds, so its newest run says it. */
+static enum status find_candidate(struct state_view *view, uint64_t serial, const struct job_marks *marks,
+                                  struct id *ret, struct error *err)
+{
+    struct job_tally tally = {.runs = 0};
+    struct execution_row run = {.status = RUN_PENDING};
+    const bool is_last = (marks->flags & MARKS_HAS_DEPENDENTS) == 0;
+    enum status status = !is_last                               ? state_get_tally(view, serial, &tally, err)
+                         : (marks->flags & MARKS_HAS_MORE) != 0 ? state_get_execution(view, &marks->newest, &run, err)
+                                                                : STATUS_NOT_FOUND;
+    *ret = is_last ? run.round : tally.broken_round;
+    return status;
+}
+
+enum status state_find_broken_round(struct state_view *view, uint64_t serial, struct id *ret, struct error *err)
+{
+    struct job_marks marks;
+    struct round_row round;
+    struct step_row step;
+    struct id id;
+    enum status status = state_get_marks(view, serial, &marks, err);
+    if (!status)
+        status = find_candidate(view, serial, &marks, &id, err);
+    if (!status)
+        status = id_is_zero(&id) ? STATUS_NOT_FOUND : state_get_round(view, &id, &round, err);
+    if (!status)
+        status = state_get_step(view, &id, serial, &step, err);
+    if (status || !step_has_result(&step) || step.end.status == RUN_SUCCESS || (round.is_cancelled && round.active > 0))
+        return status ? status : STATUS_NOT_FOUND;
+    if ((marks.flags & MARKS_HAS_DEPENDENTS) == 0 &&
+        (round.first == (int64_t)serial || (step.flags & ROUND_IS_OLD) != 0 ||
+         reason_is_overlap((enum reason)step.end.cause)))
+        return STATUS_NOT_FOUND;
+    *ret = id;
+    return STATUS_OK;
+}

@@ -1,0 +1,55 @@
+/* Cancel and resume of a round. The node that takes a resume makes its plan on a view; the preview shows that plan, and
+ * the command carries it. Both commands may have an idempotency key; apply_result.id is the round. */
+#ifndef CHRONOS_STATE_ROUNDS_RESUME_H
+#define CHRONOS_STATE_ROUNDS_RESUME_H
+
+#include "state/rounds/read.h"
+
+/* ROUND_CANCEL: cancels the open runs of the round, and no further step starts. `round`: round.id. NOT_FOUND; CONFLICT:
+ * it has ended. A large round takes several entries. */
+void round_cancel_encode(const struct id *round, struct buffer *out);
+
+struct resume_mark {
+    uint64_t serial;
+    struct bytes outputs; /* values, which the caller has checked against the job's declaration */
+};
+struct resume_request {
+    const uint64_t *from; /* serials; none: all steps that failed, were cancelled, or were skipped for no parent */
+    const struct resume_mark *marks; /* at most RESUME_MARKS_MAX */
+    uint32_t from_count, mark_count;
+};
+
+/* Numbers are on disk. */
+enum resume_action {
+    RESUME_KEEP,
+    RESUME_RUN,       /* whatever its parents' results are */
+    RESUME_MARK_DONE, /* it succeeds without a run */
+    RESUME_FOLLOW,    /* it is decided again, once, when all its parents have their results */
+};
+const char *resume_action_name(enum resume_action action);
+struct resume_step {
+    uint64_t serial;
+    enum resume_action action;
+    bool is_changed;   /* the job differs from the one that its run had */
+    bool is_elsewhere; /* FOLLOW: a join that another round has blocked, and that runs if this repairs its collection */
+};
+struct resume_plan {
+    struct resume_step *steps; /* by serial: all steps of the round, and the further jobs that follow */
+    uint32_t count;
+};
+/* Reads up to some rows for each step, so a large round belongs on the thread pool. Refusals have a sentence for the
+ * user in `err`, which may name any job of the round: CONFLICT (open steps, lost parts, nothing to resume), INVALID (a
+ * job of the request does not fit), TOO_MANY. */
+must_use enum status resume_plan_init(struct resume_plan *plan, struct state_view *view, const struct round *round,
+                                      const struct resume_request *request, struct error *err);
+void resume_plan_deinit(struct resume_plan *plan); /* accepts a zeroed one */
+/* NULL: the job is not in the plan. */
+const struct resume_step *resume_plan_find(const struct resume_plan *plan, uint64_t serial);
+
+/* ROUND_RESUME. NOT_FOUND; STALE: the round was resumed, repaired or cancelled, or lost parts, since the plan was made.
+ * A large round takes several entries. */
+void round_resume_encode(const struct round *round, const struct resume_request *request,
+                         const struct resume_plan *plan, struct buffer *out);
+enum { RESUME_ITEM_SIZE = 8, RESUME_ACTION_SHIFT = 56 }; /* in the command: a serial, with the action in its top byte */
+
+#endif
