@@ -10,6 +10,8 @@ static const struct route *const tables[] = {
     run_list_routes,
     run_routes,
     output_routes,
+    approval_routes,
+    approve_routes,
     /* cluster/ */
     cluster_routes,
     snapshot_routes,

@@ -54,6 +54,7 @@ static const struct command *const commands[] = {
         &command_job_upcoming, &command_job_missed, &command_job_explain, &command_job_backfill, &command_job_hosts,
         &command_job_versions, &command_job_diff, &command_job_rollback, &command_job_validate_schedule,
     &command_run_list, &command_run_get, &command_run_output, &command_run_cancel,
+        &command_run_approvals, &command_run_approve, &command_run_refuse,
         &command_run_replay, &command_run_hosts, &command_run_pause, &command_run_resume, &command_run_give_up,
     &command_host_list, &command_host_get, &command_host_run, &command_host_runs, &command_host_jobs,
         &command_host_import, &command_host_drop, &command_host_edit,

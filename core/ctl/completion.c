@@ -18,7 +18,7 @@ static const struct {
     {"concurrency", "--concurrency", "forbid allow replace queue queue_all"},
     {"after-last", "--after-last", "disable delete"},
     {"depends-match", "--depends-match", "all any"},
-    {"on", "--on", "failed recovered missed running_too_long silent held blocked"},
+    {"on", "--on", "failed recovered missed running_too_long silent held blocked approval"},
     {"health", "--health", "ok failing blocked held missed slow silent paused disabled"},
     {"missed-run-policy", "--missed-run-policy", "execute_one execute_all ignore"},
     {"placement", "--placement", "any leader all"},

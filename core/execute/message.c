@@ -31,6 +31,7 @@ static const struct {
     {"missed", "job missed runs", "jobs missed runs"},
     {"silent", "job had no success for too long", "jobs had no success for too long"},
     {"running_too_long", "run takes too long", "runs take too long"},
+    {"approval", "run waits for approval", "runs wait for approval"},
     {"recovered", "job recovered", "jobs recovered"},
     {"deleted", "job was deleted", "jobs were deleted"},
 };
@@ -148,6 +149,8 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         buffer_append_string(out, text_of(event, "execution")[0] != '\0' ? " succeeded again" : " is ok again");
     } else if (strcmp(kind, "held") == 0 || strcmp(kind, "blocked") == 0) {
         buffer_appendf(out, " is %s", kind);
+    } else if (strcmp(kind, "approval") == 0) {
+        buffer_append_string(out, " waits for approval");
     } else if (strcmp(kind, "deleted") == 0) {
         buffer_append_string(out, " was deleted");
     } else if (strcmp(kind, "missed") == 0) {
@@ -278,7 +281,9 @@ static void write_single(struct run_message *message, const cJSON *event)
     append_output(out, event, "  ");
     const bool has_not_run =
         strcmp(text_of(event, "event"), "missed") == 0 || strcmp(text_of(event, "status"), "skipped") == 0;
-    if (text_of(event, "execution")[0] != '\0')
+    if (strcmp(text_of(event, "event"), "approval") == 0)
+        buffer_appendf(out, "\nTo decide: chronosctl run approve %s (or refuse)\n", text_of(event, "execution"));
+    else if (text_of(event, "execution")[0] != '\0')
         buffer_appendf(out, "\nTo see %s %s\n",
                        has_not_run ? "the run: chronosctl run get" : "its output: chronosctl run output",
                        text_of(event, "execution"));
@@ -332,6 +337,8 @@ static void write_several(struct run_message *message, const cJSON *events, cons
     }
     if (total > listed)
         buffer_appendf(&message->text, "\n%d more are not listed.\n", total - listed);
+    if (number_of(counts, "approval") > 0)
+        buffer_append_string(&message->text, "\nTo see what waits for approval: chronosctl run approvals\n");
     buffer_append_string(&message->text, "\nTo see the runs of a job: chronosctl run list --job NAME\n");
 }
 

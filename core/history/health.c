@@ -258,6 +258,10 @@ static void judge_missed(struct judging *j)
         say(j->health, "%.*s", (int)hosts.size, (const char *)hosts.data);
         return;
     }
+    if (j->row.missed.reason == REASON_APPROVAL_TIMEOUT) {
+        say(j->health, "nobody approved its run in time");
+        return;
+    }
     say(j->health, "%" PRId64 " due %s no run", count, count == 1 ? "time had" : "times had");
     say_reason(j->health, (enum reason)j->row.missed.reason);
 }

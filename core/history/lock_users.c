@@ -72,7 +72,8 @@ static enum status read_run_locks(struct state_view *view, const struct id *exec
     ret->is_waiting = run.phase != PHASE_ASSIGNED && run.phase != PHASE_RUNNING;
     if (!ret->is_waiting)
         keep_names(ret, run.extras.locks);
-    if (!ret->is_waiting || (run.phase == PHASE_BACKOFF && run.next_attempt_ms > view->stamp_ms))
+    if (!ret->is_waiting || run.phase == PHASE_APPROVAL ||
+        (run.phase == PHASE_BACKOFF && run.next_attempt_ms > view->stamp_ms))
         return STATUS_OK;
     status = state_get_marks(view, run.serial, &marks, err);
     if (status != STATUS_OK || (marks.flags & MARKS_HAS_RULES) == 0 ||

@@ -28,7 +28,7 @@ static bool is_among(const char *word, const char *const *words)
 const char *notifier_event_name(uint32_t kind)
 {
     bool is_chosen = job_event_is_message((enum job_event)kind) && kind != EVENT_NONE && kind != EVENT_DELETED &&
-                     kind < EVENT_HOSTS_LOST;
+                     kind != EVENT_HOSTS_LOST && kind != EVENT_HOSTS_BACK;
     return is_chosen ? job_event_name((enum job_event)kind) : NULL;
 }
 
@@ -42,23 +42,31 @@ static int64_t event_bits(const char *name)
     return bits;
 }
 
-/* The bit of `deleted` says that the list was made at level 3: see notifier_events. */
+/* The bit of `deleted` says that the list was made at level 3: see notifier_events. By default PagerDuty gets no
+ * `approval`, because nothing would resolve that incident. */
 static int64_t read_events(const struct fields *fields, uint32_t level)
 {
+    const char *form = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(field_get(fields, "config"), "form"));
+    const bool pages = form != NULL && strcmp(form, "pagerduty") == 0;
     const cJSON *list = field_get(fields, "on"), *event;
-    const int64_t blocked = INT64_C(1) << EVENT_BLOCKED, of_level_3 = blocked | INT64_C(1) << EVENT_HELD;
-    int64_t tells = list == NULL ? event_bits(NULL) & ~(level < LEVEL_ROUNDS ? of_level_3 : blocked) : 0;
+    const int64_t blocked = INT64_C(1) << EVENT_BLOCKED, approval = INT64_C(1) << EVENT_APPROVAL,
+                  of_level_3 = blocked | approval | INT64_C(1) << EVENT_HELD;
+    const int64_t left_out = level < LEVEL_ROUNDS ? of_level_3 : blocked | (pages ? approval : 0);
+    int64_t tells = list == NULL ? event_bits(NULL) & ~left_out : 0;
     cJSON_ArrayForEach(event, list) {
         int64_t bit = cJSON_IsString(event) ? event_bits(event->valuestring) : 0;
         tells = bit != 0 && tells >= 0 ? tells | bit : -1;
     }
     if (tells > 0 && (tells & of_level_3) != 0 && level < LEVEL_ROUNDS)
-        field_refuse(fields, "on", "\"%s\" " JOB_NEEDS_LEVEL_3, (tells & blocked) != 0 ? "blocked" : "held");
+        field_refuse(fields, "on", "\"%s\" " JOB_NEEDS_LEVEL_3,
+                     (tells & blocked) != 0    ? "blocked"
+                     : (tells & approval) != 0 ? "approval"
+                                               : "held");
     if (tells > 0 && (list == NULL || cJSON_IsArray(list)))
         return tells | (level >= LEVEL_ROUNDS ? INT64_C(1) << EVENT_DELETED : 0);
-    field_refuse(
-        fields, "on",
-        "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\", \"silent\", \"held\" and \"blocked\"");
+    field_refuse(fields, "on",
+                 "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\", \"silent\", \"held\", "
+                 "\"blocked\" and \"approval\"");
     return 0;
 }
 

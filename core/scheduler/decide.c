@@ -166,7 +166,7 @@ static bool is_taken(const struct job *job, uint8_t home)
     if (home == 0)
         return job->active > 0;
     for (const struct run *run = job->runs; run != NULL; run = run->job_next)
-        if (run_shares_turn(run, home - 1))
+        if (run->phase != PHASE_APPROVAL && run_shares_turn(run, home - 1))
             return true;
     return false;
 }
@@ -180,14 +180,15 @@ static int place_for(struct scheduler *s, struct job *job, struct decided_slot *
     return node_takes(s, job, slot->home - 1, catchup, &slot->reason) ? slot->home - 1 : -1;
 }
 
-/* Its start is delayed, it has to get locks first, or no node runs it. */
+/* Its start is delayed, it has to get locks or an approval first, or no node runs it. */
 static bool starts_later(const struct job *job, struct decided_slot *slot)
 {
     if (job->rules == NULL)
         return false;
     if (slot->trigger == TRIGGER_SCHEDULE && job_delay_ms(job, slot->scheduled_ms) > 0)
         slot->reason = REASON_JITTER;
-    return slot->reason == REASON_JITTER || job->rules->given.locks.size > 0 || job->rules->given.ping_grace_ms > 0;
+    return slot->reason == REASON_JITTER || job->rules->given.locks.size > 0 || job->rules->given.ping_grace_ms > 0 ||
+           job->rules->given.approval_role != 0;
 }
 
 /* A run that will wait for other runs of its job needs no node yet. */

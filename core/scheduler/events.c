@@ -264,7 +264,7 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
     if (event->kind == EVENT_LAST && has_rules && !job->enabled && job->version == event->count && !event->is_refused) {
         flush(s, following);
         const struct watched *watched = watched_find(s, job->serial); /* notifiers choose its events by its tags */
-        return job->active > 0 || (watched != NULL && watched->first != NULL) || delete_job(s, job, event);
+        return job->active > 0 || job->asks || (watched != NULL && watched->first != NULL) || delete_job(s, job, event);
     }
     return follow(s, following, event);
 }

@@ -15,7 +15,7 @@ static int64_t waits_since(const struct run *run)
 
 void expiry_watch(struct scheduler *s, struct run *run)
 {
-    int64_t window_ms = run->job != NULL ? run->job->catchup_window_ms : 0;
+    int64_t window_ms = run->job != NULL && !run->has_approval ? run->job->catchup_window_ms : 0;
     if (window_ms == 0)
         heap_remove(&s->expiries, &run->expiry);
     else if (heap_set(&s->expiries, &run->expiry, waits_since(run) + window_ms + 1) != STATUS_OK)

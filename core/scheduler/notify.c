@@ -38,8 +38,11 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
 {
     const struct alert *alert = alert_find(watched_find(s, event->serial), notifier->job->serial);
     int64_t ignored;
-    if (!notifier->job->enabled || texts_have(event->told, notifier->name) ||
-        (alert != NULL && (int64_t)load_be64(event->key.bytes) < alert->given_up.index))
+    if (!notifier->job->enabled || texts_have(event->told, notifier->name))
+        return false;
+    if (event->kind == EVENT_APPROVAL) /* nothing owes it later, so neither that nor a pause drops it */
+        return (notifier->given.tells >> event->kind & 1) != 0 && notifier_chooses(s, notifier, event->serial);
+    if (alert != NULL && (int64_t)load_be64(event->key.bytes) < alert->given_up.index)
         return false;
     if (event->notifier != 0)
         return event->notifier == notifier->job->serial;

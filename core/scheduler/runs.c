@@ -76,6 +76,11 @@ bool run_is_reported(const struct run *run)
     return run->job != NULL && run->job->rules != NULL && run->job->rules->given.ping_grace_ms > 0;
 }
 
+static bool approval_can_time_out(const struct run *run)
+{
+    return run->phase == PHASE_APPROVAL && run->retry.key != 0;
+}
+
 /* It has started elsewhere, and its timeout is on. */
 static bool awaits_report(const struct run *run)
 {
@@ -142,7 +147,7 @@ void run_classify(struct scheduler *s, struct run *run)
         run_list_push(&s->recalls, run);
     else if (run->phase == PHASE_READY && !is_delayed(s, run))
         run_enqueue(s, run);
-    else if ((run->phase == PHASE_BACKOFF || awaits_report(run)) &&
+    else if ((run->phase == PHASE_BACKOFF || awaits_report(run) || approval_can_time_out(run)) &&
              heap_set(&s->retries, &run->retry, run->retry.key) != STATUS_OK)
         s->again = true; /* no memory: the next change of the run tries again */
     if (run_is_queued(run))
@@ -180,6 +185,8 @@ static void propose_closes(struct scheduler *s)
                 break;
             if (run_is_reported(run))
                 reason = REASON_NO_PING;
+            if (run->phase == PHASE_APPROVAL)
+                reason = REASON_APPROVAL_TIMEOUT;
             /* Sets the reason if the attempt is over; otherwise the run waits in vain. */
             (void)attempt_is_over(s, run, &reason);
             items[count++] = (struct close_attempt){.execution = run->execution,
@@ -293,11 +300,11 @@ static void enqueue_retries(struct scheduler *s, int64_t now_ms)
     struct heap_node *top;
     while ((top = heap_peek(&s->retries)) != NULL && top->key - s->now.stamp_ahead_ms <= now_ms) {
         struct run *run = (struct run *)((char *)top - offsetof(struct run, retry));
-        if (run_is_reported(run)) {
+        if (run_is_reported(run) || run->phase == PHASE_APPROVAL) {
             heap_remove(&s->retries, &run->retry);
-            if (s->now.refuses_pings)
+            if (s->now.refuses_pings && run->phase != PHASE_APPROVAL)
                 continue;                    /* scheduler_outage looks at it again */
-            run_list_push(&s->orphans, run); /* no node has reported it in time */
+            run_list_push(&s->orphans, run); /* nobody has reported or approved it in time */
             s->again = true;
             continue;
         }
@@ -395,7 +402,7 @@ static bool is_busy(const struct job *job, int node)
     if (node < 0)
         return job->active != job->waiting;
     for (const struct run *run = job->runs; run != NULL; run = run->job_next)
-        if (run->phase != PHASE_WAITING && run_shares_turn(run, node))
+        if (run->phase != PHASE_WAITING && run->phase != PHASE_APPROVAL && run_shares_turn(run, node))
             return true;
     return false;
 }

@@ -148,10 +148,12 @@ static void set_mark(struct scheduler *s, struct job *job, const struct job_mark
     job->last_run_ms = marks->last_run_ms;
     job->disabled_itself = (marks->flags & MARKS_DISABLED_ITSELF) != 0;
     job->has_dependents = (marks->flags & MARKS_HAS_DEPENDENTS) != 0;
-    if (marks->active < job->active && job->rules != NULL && s->events.count > 0)
+    if ((marks->active - marks->asking < job->active || (job->asks && marks->asking == 0)) && job->rules != NULL &&
+        s->events.count > 0)
         s->events_ms = INT64_MIN; /* an event may have waited for the end of its runs */
-    job->active = marks->active;
-    job->waiting = (uint16_t)marks->waiting; /* as in the row */
+    job->asks = marks->asking > 0;
+    job->active = marks->active - marks->asking;
+    job->waiting = (uint16_t)(marks->waiting - marks->asking); /* 16 bits, as in the row */
     if (moved)
         stop_walk(s, job);
     if ((moved || job->next_ms == 0) && (job->schedule == NULL || !job_next_slot(job, job->mark_ms, &job->next_ms)))
@@ -244,6 +246,7 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
     if (!s->is_loading)
         (void)job_follow_teams(s, run->job); /* the demand is current either way */
     run->pinned = row->pinned;
+    run->has_approval = row->extras.approval.state != APPROVAL_NONE;
     run->keeps_turn = row->trigger == TRIGGER_BACKFILL || run_keeps_turn(row);
     run->demand = demand_of_run(s, run->job, row->executor, run->pinned ? row->node : "", row->extras.on_hosts != 0);
     if (run->demand == NULL ||

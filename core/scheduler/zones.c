@@ -41,8 +41,11 @@ static void release(struct scheduler *s, const struct job *job, const struct job
     struct buffer row;
     buffer_init(&row, ENTRY_SIZE_MAX);
     job_spec_encode(spec, &row);
-    const struct job_marks marks = {
-        .mark_ms = job->mark_ms, .last_run_ms = job->last_run_ms, .active = job->active, .waiting = job->waiting};
+    const struct job_marks marks = {.mark_ms = job->mark_ms,
+                                    .last_run_ms = job->last_run_ms,
+                                    .active = job->active + job->asks,
+                                    .waiting = job->waiting + job->asks,
+                                    .asking = job->asks};
     const struct state_change change = {
         .kind = CHANGE_JOB, .serial = job->serial, .row = buffer_bytes(&row), .marks = marks};
     if (row.failed == STATUS_OK)

@@ -240,6 +240,8 @@ static void check_link(struct check *c, struct bytes key, struct bytes row)
     const uint8_t *at = key.data;
     if (*at == LINK_PING)
         check_ping_key(c, key, row);
+    if (*at == LINK_APPROVAL && !is_there(c, STATE_OPEN, (struct bytes){at + 1, key.size - 1}))
+        PROBLEM(c, key, "a run is listed for approval, and is not open");
     if (*at != LINK_PARENT && *at != LINK_CHILD)
         return;
     struct link_key other = link_between(*at == LINK_PARENT ? LINK_CHILD : LINK_PARENT,

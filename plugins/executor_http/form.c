@@ -359,7 +359,7 @@ static void write_alert(FILE *out, const struct event *event)
     put_member(out, "summary", value_of(event, "summary"));
     (void)fputc(',', out);
     put_member(out, "source", value_of(event, "job"));
-    (void)fprintf(out, ",\"severity\":\"%s\",", is_slow ? "warning" : "error");
+    (void)fprintf(out, ",\"severity\":\"%s\",", is_slow ? "warning" : is_kind(event, "approval") ? "info" : "error");
     put_member(out, "timestamp", value_of(event, "at"));
     (void)fputc(',', out);
     put_member(out, "class", value_of(event, "event"));

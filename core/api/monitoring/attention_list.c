@@ -9,6 +9,7 @@
 #include "api/request/query.h"
 #include "api/request/route.h"
 #include "api/request/scan.h"
+#include "api/runs/approvals.h"
 #include "history/notifier_health.h"
 #include "history/run_history.h"
 #include "index/attention_scan.h"
@@ -70,6 +71,8 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
     overview->notifiers_begin = out->size;
     if (status == STATUS_OK)
         status = notifiers_write_failing(&scan->reader.health, view, out, err);
+    if (status == STATUS_OK)
+        status = approvals_append(view, &scan->caller.scope, out, err);
     return status == STATUS_OK ? hosts_append_paused(view, &scan->caller.scope, out, err) : status;
 }
 

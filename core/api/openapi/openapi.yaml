@@ -453,6 +453,30 @@ routes:
     body?: any
     "202": StartedExecution
     sends: Idempotency-Replayed
+  GET /api/v1/approvals:
+    id: listApprovals
+    summary: The runs that wait for approval, oldest first; one for each decision
+    takes: limit cursor
+    query:
+      job: text - id or name
+    "200": ApprovalPage
+    refuses: 404
+  POST /api/v1/executions/{execution}/approve:
+    id: approveExecution
+    summary: Let a run start that waits for approval; needs `approval.role`
+    takes: Idempotency-Key
+    body?: Decision
+    "200": Execution
+    sends: Idempotency-Replayed
+    refuses: 409
+  POST /api/v1/executions/{execution}/refuse:
+    id: refuseExecution
+    summary: End a run that waits for approval; needs `approval.role`
+    takes: Idempotency-Key
+    body?: Decision
+    "200": Execution
+    sends: Idempotency-Replayed
+    refuses: 409
   POST /api/v1/executions/{execution}/replay:
     id: replayExecution
     summary: Replay a run that has ended
@@ -1246,6 +1270,7 @@ types:
     fencing_number?: integer - of the newest attempt, if it got locks; greater than that of each earlier holder
     typical_ms?: integer or null - with overview=true; usual duration of the job
     context?: any - events of a notification
+    approval?: RunApproval
     host?: text or null - of a job that runs on one host
     hosts?: RoundCounts - of a job that runs on all its hosts
   Attempt:
@@ -1260,6 +1285,30 @@ types:
   StartedExecution:
     like: Execution
     executions?: list of ExecutionId - with placement all, the runs on all nodes
+  RunApproval:
+    state: waiting|approved|refused|timed_out|withdrawn - withdrawn if the run ended without a decision
+    role: Role - the least one that may decide
+    others_only: boolean
+    triggered_by: text or null - who started the round
+    requested_by: list of text - also who resumed or replayed it; others_only bars them
+    expires_at: time or null
+    by: text or null - who decided
+    at: time or null
+    comment: text or null
+  Decision:
+    comment?: text 0..APPROVAL_COMMENT_MAX
+  WaitingExecution:
+    like: Execution
+    can_approve: boolean - for the caller
+    can_refuse: boolean
+  ApprovalPage:
+    approvals: list of WaitingExecution
+    next_cursor: text or null
+  AskedApproval:
+    execution: ExecutionId
+    job_name: text
+    since: time
+    expires_at: time or null
   ExecutionPage:
     executions: list of Execution
     next_cursor: text or null
@@ -1857,6 +1906,7 @@ types:
   AttentionList:
     attention: list of Attention
     notifiers: list of FailingNotifier - those that can't deliver
+    approvals?: list of AskedApproval - the oldest 10
     paused_rollouts?: list of PausedRollout - the oldest 20
     lost_hosts?: list of LostHosts - newest first
     paused_hosts?: list of text - at most 10
@@ -2005,6 +2055,7 @@ examples:
   Release: {all: true}
   ForcedHandover: {force: true}
   Replay: {force: true}
+  Decision: {comment: totals match}
   NewBackfill: {from: "2026-12-01T00:00:00Z", to: "2026-12-02T00:00:00Z"}
   NewCalendar: {timezone: Europe/Berlin, days: ["12-25", "12-26"]}
   NewLock: {capacity: 2}

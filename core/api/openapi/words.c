@@ -87,7 +87,8 @@ const char *openapi_word_type(uint32_t index, bool *ret_grows)
 static const struct {
     const char *name;
     int64_t value;
-} limits[] = {LIMIT(ATTEMPTS_KEPT),
+} limits[] = {LIMIT(APPROVAL_COMMENT_MAX),
+              LIMIT(ATTEMPTS_KEPT),
               LIMIT(BACKFILL_PARALLEL_MAX),
               LIMIT(CALENDAR_DAYS_MAX),
               LIMIT(CALENDAR_PERIODS_MAX),

@@ -23,7 +23,7 @@ enum route_flags {
 };
 
 /* The last row of a table has no pattern. */
-extern const struct route run_list_routes[], run_routes[], output_routes[];
+extern const struct route run_list_routes[], run_routes[], output_routes[], approval_routes[], approve_routes[];
 extern const struct route cluster_routes[], snapshot_routes[], snapshot_file_routes[], node_routes[], executor_routes[],
     executor_try_routes[], quarantine_routes[];
 extern const struct route host_routes[], host_token_routes[], host_run_routes[], copy_list_routes[],

@@ -73,4 +73,7 @@ extern const struct flag wide_flags[]; /* only --wide */
     {"day-match", 0, FLAG_TEXT, "POLICY", "both day fields restricted: any (default), all or vixie"}
 /* clang-format on */
 
+/* approvals.c */
+extern const struct command command_run_approvals, command_run_approve, command_run_refuse;
+
 #endif

@@ -49,7 +49,7 @@ static int get(struct invocation *invocation, const char *path, cJSON **ret, cha
 /* These reasons are no delay: the job asks for them, or the run has had its turn. */
 static bool is_late(const cJSON *run, int64_t now_ms)
 {
-    static const char *const planned[] = {"retry", "paused", "jitter", "ping", "not_reported", NULL};
+    static const char *const planned[] = {"retry", "paused", "jitter", "ping", "not_reported", "approval", NULL};
     const char *reason = member_string(run, "reason");
     int64_t scheduled_ms;
     for (size_t i = 0; reason != NULL && planned[i] != NULL; i++)
@@ -278,6 +278,25 @@ static void append_paused_rollouts(const struct invocation *invocation, const cJ
     buffer_deinit(&text);
 }
 
+static void append_approvals(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+{
+    const cJSON *approval;
+    struct buffer text;
+    buffer_init(&text, LINE_MAX);
+    cJSON_ArrayForEach(approval, cJSON_GetObjectItemCaseSensitive(attention, "approvals")) {
+        const char *job = member_string(approval, "job_name"), *id = member_string(approval, "execution");
+        char since[RELATIVE_TEXT_SIZE] = "?";
+        int64_t since_ms;
+        if (member_time(approval, "since", &since_ms))
+            show_relative(since_ms, clock_system.wall_ms(clock_system.arg), since);
+        buffer_clear(&text);
+        buffer_appendf(&text, "%s asked %s; chronosctl run approve %s", job != NULL ? job : "?", since,
+                       id != NULL ? id : "RUN");
+        append_line(invocation, out, "Approval:", CELL_BUSY, &text);
+    }
+    buffer_deinit(&text);
+}
+
 static const char *reason_of(const cJSON *item)
 {
     return member_string(cJSON_GetObjectItemCaseSensitive(item, "health"), "reason");
@@ -375,6 +394,7 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     append_lines(invocation, overview->lines, "edited", "edited by hand, which the jobs ignore", out);
     append_lines(invocation, overview->lines, "comment", "that neither cron nor a job runs", out);
     append_paused_rollouts(invocation, overview->attention, out);
+    append_approvals(invocation, overview->attention, out);
     append_counts(invocation, overview, out);
     if (cJSON_GetArraySize(items) == 0)
         return;

@@ -312,7 +312,8 @@ enum status save_open(struct apply *a, const struct open_run *run)
     if (status && status != STATUS_NOT_FOUND)
         return status;
     struct state_change *change = &a->changes->items[a->changes->count - 1]; /* from encode_open */
-    change->is_new_status = status || shown_status(open_row_phase(before)) != change->status;
+    const enum run_phase was = status ? (enum run_phase)0 : open_row_phase(before);
+    change->is_new_status = status || shown_status(was) != change->status || was == PHASE_APPROVAL;
     return apply_put(a, STATE_OPEN, KEY_BYTES(run->execution), buffer_bytes(&a->state->row));
 }
 

@@ -251,6 +251,8 @@ const char *step_end_words(const struct step_end *end)
         return "was disabled";
     if (end->status == RUN_SKIPPED && end->reason == REASON_PAUSED)
         return "was paused";
+    if (end->reason == REASON_REFUSED || end->reason == REASON_APPROVAL_TIMEOUT)
+        return end->reason == REASON_REFUSED ? "was refused" : "was not approved in time";
     if (end->status == RUN_SKIPPED && reason_loses_time((enum reason)end->reason))
         return "missed its due time";
     return ends[end->status];

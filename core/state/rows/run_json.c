@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "state/approval.h"
 #include "state/hosts/rollout.h"
 #include "state/rows/record_internal.h"
 #include "state/rows/values.h"
@@ -180,6 +181,7 @@ void execution_json(const struct open_run *run, const struct run_end *end, struc
     member_text(&w, "error", run_error(run, end));
     if (end->names_round)
         member_id(&w, "round", EXECUTION_ID_PREFIX, run_round(run));
+    approval_write(&w, &run->extras.approval, true);
     write_cause(&w, &run->extras);
     values_write(&w, "outputs", end->outputs);
     json_object_end(&w);
@@ -216,6 +218,7 @@ void open_run_json(const struct open_run *run, int64_t clock_behind_ms, struct b
     write_reported(&w, &run->extras);
     member_text(&w, "error", run_error(run, NULL));
     member_id(&w, "round", EXECUTION_ID_PREFIX, run_round(run));
+    approval_write(&w, &run->extras.approval, false);
     write_cause(&w, &run->extras);
     json_object_end(&w);
 }

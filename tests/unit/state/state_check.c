@@ -104,7 +104,7 @@ enum status state_hash(struct state_view *view, uint64_t *ret, struct error *err
 /* --- invariants --- */
 
 struct job_counts {
-    uint32_t active, waiting, executions;
+    uint32_t active, waiting, asking, executions;
 };
 
 struct check {
@@ -170,7 +170,12 @@ static enum status check_open(struct check *c, const struct table_row *row)
     if (!counts)
         return BROKEN(c, "an open run's job %" PRIu64 " has no marks", run.serial);
     counts->active++;
-    counts->waiting += run.phase == PHASE_WAITING;
+    counts->waiting += run.phase == PHASE_WAITING || run.phase == PHASE_APPROVAL;
+    counts->asking += run.phase == PHASE_APPROVAL;
+    const struct link_key asked = link_approval(&execution);
+    if ((run.phase == PHASE_APPROVAL) != HAS(c, STATE_LINKS, asked.bytes, asked.size) ||
+        (run.phase == PHASE_APPROVAL) != (run.extras.approval.state == APPROVAL_WAITING))
+        return BROKEN(c, "the phase of a run, its approval and the list of approvals disagree");
     status = state_get_version(c->view, run.serial, run.job_version, &document, c->err);
     if (status == STATUS_NOT_FOUND)
         return BROKEN(c, "version %u of job %" PRIu64 " is in use and gone", (unsigned)run.job_version, run.serial);
@@ -246,6 +251,8 @@ static enum status check_marks(struct check *c, uint32_t index)
         return BROKEN(c, "marks of the deleted job %" PRIu64 " stay though nothing of it is open", serial);
     if (marks.deleted == HAS(c, STATE_SCHED, row->key.data, row->key.size))
         return BROKEN(c, "marks and sched of job %" PRIu64 " do not agree on its being deleted", serial);
+    if (marks.asking != counts->asking)
+        return BROKEN(c, "marks of job %" PRIu64 " miscount the runs that wait for approval", serial);
     return check_waiting_run(c, serial, &marks);
 }
 

@@ -323,6 +323,18 @@ void append_open_runs(const cJSON *counts, struct buffer *out)
         buffer_appendf(out, " (%s)", reason);
 }
 
+/* "approved by ann: totals match", "waiting for the role operator" */
+static void append_approval(const cJSON *approval, struct buffer *text)
+{
+    static const char *const parts[][2] = {{"by", " by "}, {"at", " at "}, {"comment", ": "}};
+    static const char *const waits[][2] = {{"role", " for the role "}, {"expires_at", " until "}, {"", ""}};
+    const char *const(*shown)[2] = member_is(approval, "state", "waiting") ? waits : parts;
+    buffer_append_string(text, member_string(approval, "state"));
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        if (member_string(approval, shown[i][0]) != NULL)
+            buffer_appendf(text, "%s%s", shown[i][1], member_string(approval, shown[i][0]));
+}
+
 void append_member(struct invocation *invocation, const cJSON *member)
 {
     struct buffer text, *out = &invocation->out;
@@ -350,6 +362,8 @@ void append_member(struct invocation *invocation, const cJSON *member)
         copies_append_handover(member, &text);
     else if (strcmp(member->string, "join") == 0)
         append_join(member, &text);
+    else if (strcmp(member->string, "approval") == 0 && member_string(member, "state") != NULL)
+        append_approval(member, &text);
     else if (strcmp(member->string, "waits_for") == 0)
         append_lock_wait(member, &text);
     else if (string != NULL)

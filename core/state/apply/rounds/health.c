@@ -219,8 +219,8 @@ static bool has_missed_hosts(const struct job_result *result)
 static enum status count_skip(struct apply *a, uint64_t serial, const struct job_result *result)
 {
     const enum reason reason = (enum reason)result->end.reason;
-    bool is_missed =
-        has_missed_hosts(result) || (reason_loses_time(reason) && (result->flags & STEP_IS_TRIGGERED) == 0);
+    bool is_missed = has_missed_hosts(result) || reason == REASON_APPROVAL_TIMEOUT ||
+                     (reason_loses_time(reason) && (result->flags & STEP_IS_TRIGGERED) == 0);
     struct health_row health;
     if (!is_missed && reason != REASON_PARENT)
         return STATUS_OK;
@@ -234,7 +234,8 @@ static enum status count_skip(struct apply *a, uint64_t serial, const struct job
         set_blocked(&health, result);
     }
     status = save_health(a, serial, &health);
-    const bool is_told = reason == REASON_CATCHUP_WINDOW || has_missed_hosts(result);
+    const bool is_told =
+        reason == REASON_CATCHUP_WINDOW || reason == REASON_APPROVAL_TIMEOUT || has_missed_hosts(result);
     return status || !is_told
                ? status
                : report(a, serial, result, EVENT_MISSED, has_missed_hosts(result) ? health.missed.count : 1);
@@ -308,6 +309,8 @@ static enum status count_health(struct apply *a, uint64_t serial, struct job_mar
     struct host_troubles hosts = {.has_failure_then = false};
     if (result->end.status == RUN_SUCCESS)
         return count_success(a, serial, marks, result, counts);
+    if (result->end.reason == REASON_APPROVAL_TIMEOUT && counts)
+        return count_skip(a, serial, result); /* no person has cancelled it, so the work is missing */
     if (result->end.status == RUN_CANCELLED || (result->flags & ROUND_IS_OLD) != 0)
         return STATUS_OK;
     if (result->end.status == RUN_SKIPPED)

@@ -103,6 +103,14 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
     struct serial_key job = serial_key((uint64_t)event->serial);
     char key[JOB_NAME_TEXT_SIZE];
     bool is_first = false;
+    if (event->kind == EVENT_APPROVAL) { /* a receiver must not take it for the alert of the job */
+        struct id execution = {{0}};
+        if (event->executions.size == ID_SIZE)
+            memcpy(execution.bytes, event->executions.data, ID_SIZE);
+        id_format(EXECUTION_ID_PREFIX, &execution, key);
+        json_member_string(w, "alert_key", key);
+        return STATUS_OK;
+    }
     enum status status = alert_send(a, notifier->serial, event, key, &is_first);
     if (status)
         return status;

@@ -1,0 +1,190 @@
+/* Runs that wait for a person: run approvals, approve and refuse. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "ctl/client/resolve.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/executions.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/terminal/show.h"
+#include "ctl/terminal/text.h"
+#include "state/rows/record.h"
+
+enum { BODY_MAX = 1 << 20 };
+
+/* `job` NULL: of all jobs. `limit` 0: all. */
+static int get_approvals(struct invocation *invocation, const char *job, int64_t limit, cJSON **ret)
+{
+    char reference[REFERENCE_SIZE];
+    struct buffer path;
+    int code = job != NULL ? resolve_job(invocation, job, reference) : EXIT_CODE_OK;
+    if (code != EXIT_CODE_OK)
+        return code;
+    api_path(&path, "approvals", NULL, NULL);
+    if (job != NULL)
+        query_append(&path, "job", reference);
+    code = rest_list(invocation, path.data, "approvals", limit, ret);
+    buffer_deinit(&path);
+    return code;
+}
+
+static int show_approvals(struct invocation *invocation, const cJSON *runs)
+{
+    static const char *const columns[] = {"ID", "JOB", "SCHEDULED", "TRIGGERED BY", "ROLE", "EXPIRES", "YOU CAN", NULL};
+    const cJSON *run;
+    struct table table;
+    table_init(&table, columns);
+    cJSON_ArrayForEach(run, runs) {
+        const cJSON *approval = cJSON_GetObjectItemCaseSensitive(run, "approval");
+        table_cell(&table, CELL_PLAIN, member_string(run, "id"));
+        table_cell(&table, CELL_PLAIN, member_string(run, "job_name"));
+        time_cell(invocation, &table, run, "scheduled_time");
+        table_cell(&table, CELL_PLAIN, member_string(approval, "triggered_by"));
+        table_cell(&table, CELL_PLAIN, member_string(approval, "role"));
+        time_cell(invocation, &table, approval, "expires_at");
+        table_cell(&table, CELL_PLAIN,
+                   member_true(run, "can_approve")  ? "approve, refuse"
+                   : member_true(run, "can_refuse") ? "refuse"
+                                                    : NULL);
+    }
+    return invocation_table(invocation, &table);
+}
+
+static int run_approvals(struct invocation *invocation)
+{
+    cJSON *answer;
+    const cJSON *run;
+    int code = get_approvals(invocation, arguments_text(&invocation->arguments, "job"), 0, &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+    const cJSON *runs = cJSON_GetObjectItemCaseSensitive(answer, "approvals");
+    if (invocation->format == FORMAT_TABLE)
+        code = show_approvals(invocation, runs);
+    else if (invocation->format != FORMAT_NAME)
+        code = invocation_show(invocation, answer);
+    else
+        cJSON_ArrayForEach(run, runs)
+            code = show_execution_done(invocation, run, "");
+    cJSON_Delete(answer);
+    return code;
+}
+
+/* A job stands for its run only if there is no choice. */
+static int resolve_waiting(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE])
+{
+    cJSON *answer;
+    if (strncmp(text, EXECUTION_ID_PREFIX, strlen(EXECUTION_ID_PREFIX)) == 0)
+        return resolve_execution(invocation, text, ret);
+    int code = get_approvals(invocation, text, 2, &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+    const cJSON *runs = cJSON_GetObjectItemCaseSensitive(answer, "approvals");
+    const char *id = member_string(cJSON_GetArrayItem(runs, 0), "id");
+    if (id == NULL) {
+        complain(NULL, "no run of job \"%s\" waits for approval", text);
+        code = EXIT_CODE_NOT_FOUND;
+    } else if (cJSON_GetArraySize(runs) > 1) {
+        complain(NULL,
+                 "several runs of job \"%s\" wait for approval; take an id from chronosctl run approvals --job %s",
+                 text, text);
+        code = EXIT_CODE_REFUSED;
+    } else {
+        (void)snprintf(ret, REFERENCE_SIZE, "%s", id);
+    }
+    cJSON_Delete(answer);
+    return code;
+}
+
+static int decide_one(struct invocation *invocation, const char *text, const struct buffer *body, bool approves)
+{
+    char id[REFERENCE_SIZE];
+    struct buffer path;
+    cJSON *run;
+    int code = resolve_waiting(invocation, text, id);
+    if (code != EXIT_CODE_OK)
+        return code;
+    api_path(&path, "executions", id, approves ? "/approve" : "/refuse");
+    const struct request request = {.method = "POST", .path = path.data, .body = body->data, .once = true};
+    code = rest_json(invocation, NULL, &request, &run, NULL);
+    buffer_deinit(&path);
+    if (code != EXIT_CODE_OK)
+        return code;
+    code = show_execution_done(invocation, run, approves ? "approved" : "refused");
+    cJSON_Delete(run);
+    return code;
+}
+
+static int decide(struct invocation *invocation, bool approves)
+{
+    const char *comment = arguments_text(&invocation->arguments, "comment");
+    struct buffer body;
+    int code = EXIT_CODE_OK;
+    buffer_init(&body, BODY_MAX);
+    struct json_writer w = json_writer_on(&body);
+    json_object_begin(&w);
+    json_member_string(&w, "comment", comment != NULL ? comment : "");
+    json_object_end(&w);
+    for (size_t i = 0; i < invocation->arguments.operand_count; i++) {
+        int one = decide_one(invocation, invocation->arguments.operands[i], &body, approves);
+        code = code == EXIT_CODE_OK ? one : code;
+    }
+    buffer_deinit(&body);
+    return code;
+}
+
+static int run_approve(struct invocation *invocation)
+{
+    return decide(invocation, true);
+}
+
+static int run_refuse(struct invocation *invocation)
+{
+    return decide(invocation, false);
+}
+
+static const struct flag list_flags[] = {{"job", 'j', FLAG_TEXT, "JOB", "only runs of this job"}, END_OF_FLAGS};
+static const struct flag decision_flags[] = {
+    {"comment", 'm', FLAG_TEXT, "TEXT", "the reason; the run and the audit log keep it"},
+    END_OF_FLAGS,
+};
+
+const struct command command_run_approvals = {
+    .group = "run",
+    .name = "approvals",
+    .operands = "",
+    .flags = list_flags,
+    .run = run_approvals,
+    .summary = "List the runs that wait for approval, the oldest first",
+    .details = "Example:\n"
+               "  chronosctl run approvals --job load\n",
+};
+
+const struct command command_run_approve = {
+    .group = "run",
+    .name = "approve",
+    .operands = "RUN|JOB...",
+    .operands_min = 1,
+    .operands_max = ARGUMENTS_MAX,
+    .flags = decision_flags,
+    .run = run_approve,
+    .summary = "Let runs start that wait for approval",
+    .details = "JOB means its run if exactly one waits.\n"
+               "\n"
+               "Example:\n"
+               "  chronosctl run approve load --comment 'totals match'\n",
+};
+
+const struct command command_run_refuse = {
+    .group = "run",
+    .name = "refuse",
+    .operands = "RUN|JOB...",
+    .operands_min = 1,
+    .operands_max = ARGUMENTS_MAX,
+    .flags = decision_flags,
+    .run = run_refuse,
+    .summary = "Refuse runs that wait for approval",
+    .details =
+        "The run ends as cancelled, and the jobs below it are blocked. JOB means its run if exactly one waits.\n",
+};

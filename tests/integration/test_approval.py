@@ -1,0 +1,217 @@
+# ctest: once
+"""Runs that wait for a person: who may decide, what follows, and what the views and notifiers say."""
+import hashlib
+import json
+import unittest
+
+from agents import LISTENS
+from ctl import NOT_FOUND, REFUSED, CtlCase
+from fleet import Fleet
+from harness import Node, Receiver, TestCase, wait_for
+from members import Cluster
+
+ROOT_TOKEN = f"chr_{1:064x}"
+PUBLIC_URL = "https://cron.example.org"
+APPROVAL_COMMENT_MAX = 1000
+
+
+def waiting(node, job, count=1):
+    def listed():
+        runs = node.get(f"/api/v1/approvals?job={job}&consistent=true").json["approvals"]
+        return len(runs) == count and runs
+    return wait_for(listed, f"{count} runs of {job} to wait")
+
+
+class Approval(CtlCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = Node(environment={"CHRONOS_SERVER_PUBLIC_URL": PUBLIC_URL})
+        tokens = cls.node.work / "tokens"
+        tokens.write_text(f"root:{hashlib.sha256(ROOT_TOKEN.encode()).hexdigest()}\n")
+        tokens.chmod(0o600)
+        cls.node.config = f"{LISTENS}\nauth: {{tokens_file: {tokens}}}\n"
+        cls.node.headers = {"Authorization": f"Bearer {ROOT_TOKEN}"}
+        cls.node.start()
+        cls.server = f"127.0.0.1:{cls.node.port}"
+        people = {"ann": {}, "bob": {}, "cy": {}, "eve": {"role": "editor"}, "vic": {"role": "viewer"}, "tom": {"tags": {"team": "other"}}}
+        cls.tokens = {name: cls.node.post("/api/v1/tokens", {"name": name, "role": "operator", **more}).json["token"]
+                      for name, more in people.items()}
+
+    def ask(self, who, method, path, body=None, **headers):
+        return self.node.request(method, f"/api/v1/{path}", body, headers={"Authorization": f"Bearer {self.tokens[who]}", **headers})
+
+    def post(self, who, path, body=None):
+        answer = self.ask(who, "POST", path, body)
+        self.assertLess(answer.status, 300, answer)
+        return answer.json
+
+    def run_ctl(self, who, *words, **more):
+        return "".join(self.ctl(*words, environment={"CHRONOS_TOKEN": self.tokens[who]}, **more))
+
+    def make(self, name, *parents, **fields):
+        when = {"depends_on": list(parents)} if parents else {"schedule": "@manually"}
+        self.node.create(**{"name": name, "command": "true", **when, **fields})
+
+    def last(self, job, count=1):
+        runs = wait_for(lambda: len(found := self.node.executions(job)) == count and found, f"{count} runs of {job}")
+        return self.node.ended(runs[0]["id"])
+
+    def health(self, job):
+        return self.job(job)["health"]
+
+    def test_the_decision_names_the_person(self):
+        self.make("load", approval=True)
+        run = self.post("ann", "jobs/load/trigger")
+        path, comment = f"executions/{run['id']}/approve", 'totals "match"\n$(id) <b>'
+        self.assertEqual((run["status"], run["reason"], run["approval"]["state"], run["approval"]["triggered_by"]),
+                         ("pending", "approval", "waiting", "ann"))
+        self.problem(self.ask("bob", "POST", path, {"comment": "x" * (APPROVAL_COMMENT_MAX + 1)}), 422, "INVALID", field="/comment")
+        self.problem(self.ask("bob", "POST", path, {"coment": "x"}), 422, "INVALID", field="/coment")
+        first, again = (self.ask("bob", "POST", path, {"comment": comment}, **{"Idempotency-Key": "once"}) for _ in range(2))
+        self.assertEqual((first.status, again.status, again.headers["Idempotency-Replayed"]), (200, 200, "true"))
+        self.problem(self.ask("ann", "POST", f"executions/{run['id']}/refuse"), 409, "CONFLICT", "bob has already approved")
+        ended = self.node.ended(run["id"])
+        self.assertEqual((ended["status"], ended["approval"]["by"], ended["approval"]["comment"]), ("success", "bob", comment))
+        entries = [entry for entry in self.node.get("/api/v1/audit?action=execution.approve").json["entries"] if entry["target"]["id"] == run["id"]]
+        self.assertEqual([(entry["principal"], entry["after"]) for entry in entries], [("bob", {"comment": comment})])
+
+    def test_role_and_scope(self):
+        self.make("load", approval={"role": "editor"})
+        run = self.node.trigger("load")["id"]
+        self.node.patch("/api/v1/jobs/load", {"approval": {"role": "operator"}})  # the run keeps its rules
+        for action in ("approve", "refuse"):
+            self.problem(self.ask("ann", "POST", f"executions/{run}/{action}"), 403, "FORBIDDEN", "needs the role editor")
+            self.problem(self.ask("vic", "POST", f"executions/{run}/{action}"), 403, "FORBIDDEN")
+            self.problem(self.ask("tom", "POST", f"executions/{run}/{action}"), 404, "NOT_FOUND")
+        self.assertEqual({who: [run["can_approve"] for run in self.ask(who, "GET", "approvals").json["approvals"]] for who in ("ann", "eve", "tom")},
+                         {"ann": [False], "eve": [True], "tom": []})
+        self.assertNotIn("approvals", self.ask("tom", "GET", "attention").json)
+        self.post("eve", f"executions/{run}/approve", {"comment": "x" * APPROVAL_COMMENT_MAX})
+        self.assertEqual(self.node.ended(run)["status"], "success")
+
+    def barred(self, job, *people):
+        run = waiting(self.node, job)[0]
+        self.assertEqual(sorted(run["approval"]["requested_by"]), sorted(people))
+        for who in people:
+            self.problem(self.ask(who, "POST", f"executions/{run['id']}/approve"), 403, "FORBIDDEN", "others_only")
+        return run["id"]
+
+    def test_others_only_follows_the_round_and_a_refusal_blocks(self):
+        self.make("extract")
+        self.make("load", "extract", approval={"others_only": True})
+        self.make("report", "load")
+        self.post("ann", "jobs/extract/trigger")
+        run = self.barred("load", "ann")
+        refused = self.post("ann", f"executions/{run}/refuse")
+        self.assertEqual((refused["status"], refused["reason"], refused["attempts"]), ("cancelled", "refused", []))
+        self.assertIn("was refused", self.last("report")["error"])
+        self.assertEqual((self.health("load")["state"], self.health("report")["state"]), ("ok", "blocked"))
+        self.post("bob", f"executions/{run}/replay")
+        self.post("cy", f"executions/{self.barred('load', 'ann', 'bob')}/approve")
+        self.assertEqual(self.last("report", 2)["status"], "success")
+
+    def test_others_only_binds_who_began_a_backfill(self):
+        self.make("extract", schedule="0 0 1 1 *", timezone="UTC", approval={"others_only": True})
+        self.make("load", "extract", approval={"others_only": True})
+        self.post("ann", "jobs/extract/backfills", {"from": "2019-12-31T00:00:00Z", "to": "2020-01-02T00:00:00Z"})
+        for job in ("extract", "load"):
+            self.post("bob", f"executions/{self.barred(job, 'ann')}/approve")
+        self.assertEqual(self.last("load")["status"], "success")
+
+    def test_messages_and_timeout(self):
+        with Receiver() as hook:
+            notifier = self.node.put("/api/v1/notifiers/ops", {"webhook": hook.url, "group_wait": "0s"})
+            self.addCleanup(self.node.delete, "/api/v1/notifiers/ops")
+            self.assertIn("approval", notifier.json["on"])
+
+            def messages(count):
+                wait_for(lambda: len(hook.received) >= count, f"{count} messages")
+                return [json.loads(body) for _, _, _, body in hook.received]
+            self.make("load", approval=True)
+            run = self.node.trigger("load")["id"]
+            message = messages(1)[0]
+            self.assertEqual((message["subject"], message["events"][0]["url"]), ("load waits for approval", f"{PUBLIC_URL}/#/runs/{run}"))
+            self.assertIn(f"chronosctl run approve {run}", message["text"])
+            self.post("ann", f"executions/{run}/approve")
+            self.node.ended(run)
+            self.make("late", approval={"timeout": "1s"})
+            run = self.node.ended(self.node.trigger("late")["id"])
+            self.assertEqual((run["status"], run["reason"], run["approval"]["state"]), ("cancelled", "approval_timeout", "timed_out"))
+            self.assertEqual((self.health("late")["state"], self.health("late")["execution"]), ("missed", run["id"]))
+            self.problem(self.ask("ann", "POST", f"executions/{run['id']}/approve"), 409, "CONFLICT", "timed out")
+
+            def events():
+                return [(event["job"], event["event"]) for message in messages(1) for event in message["events"]]
+            wait_for(lambda: ("late", "missed") in events(), "the message about the timeout")
+            self.assertEqual(sorted(events()), [("late", "approval"), ("late", "missed"), ("load", "approval")])
+
+    def test_pagerduty_is_not_asked_by_default(self):
+        webhook = {"url": "http://127.0.0.1:1/", "form": "pagerduty", "routing_key": "k"}
+        self.assertNotIn("approval", self.node.put("/api/v1/notifiers/pager?dry_run=true", {"webhook": webhook}).json["on"])
+
+    def test_it_holds_no_lock_and_approved_runs_take_turns(self):
+        self.make("load", approval=True, locks=["db"])
+        self.make("other", locks=["db"])
+        runs = [self.node.trigger("load")["id"] for _ in range(3)]
+        self.assertEqual(self.node.ended(self.node.trigger("other")["id"])["status"], "success")
+        first = self.node.get("/api/v1/approvals?limit=2").json
+        rest = self.node.get(f"/api/v1/approvals?limit=2&cursor={first['next_cursor']}").json
+        self.assertEqual(([run["id"] for run in first["approvals"] + rest["approvals"]], rest["next_cursor"]), (runs, None))
+        pause = self.post("ann", "pauses", {"jobs": ["load"]})["id"]
+        for run in runs[1:]:
+            self.post("ann", f"executions/{run}/approve")
+        self.node.delete(f"/api/v1/pauses/{pause}")
+        self.assertEqual([self.node.ended(run)["status"] for run in runs[1:]], ["success"] * 2)
+        self.assertEqual(self.post("ann", f"executions/{runs[0]}/cancel")["approval"]["state"], "withdrawn")
+
+    def test_due_times_ask_until_the_job_is_disabled(self):
+        self.make("load", schedule="@every 1s", approval=True)
+        wait_for(lambda: len(self.node.executions("load")) >= 2, "two due times")
+        self.assertEqual({run["reason"] for run in self.node.executions("load")}, {"approval"})
+        self.post("ann", "jobs/load/disable")
+        self.assertEqual({(run["status"], run["reason"]) for run in self.node.executions("load")}, {("skipped", "disabled")})
+
+    def test_chronosctl(self):
+        self.make("load", approval={"timeout": "4h"})
+        self.assertIn("no run of job", self.run_ctl("ann", "run", "approve", "load", code=NOT_FOUND))
+        first, second = (self.post("bob", "jobs/load/trigger")["id"] for _ in range(2))
+        self.assertRegex(self.run_ctl("ann", "run", "approvals"), rf"{first} +load .* bob +operator .* approve, refuse\n{second}")
+        self.assertRegex(self.run_ctl("ann", "status"), rf"Approval: load asked .*; chronosctl run approve {first}\n")
+        self.assertIn("waiting for the role operator until", self.run_ctl("ann", "run", "get", first))
+        self.assertIn("several runs", self.run_ctl("ann", "run", "approve", "load", code=REFUSED))
+        self.assertIn("refused: cancelled", self.run_ctl("ann", "run", "refuse", first, "--comment", "wrong day"))
+        self.assertRegex(self.run_ctl("ann", "run", "get", first), r"approval: +refused by ann at .*: wrong day\n")
+        self.assertIn(f'run {second} of job "load" approved', self.run_ctl("ann", "run", "approve", "load"))
+
+    def test_one_decision_covers_all_hosts(self):
+        with Fleet(self.node) as fleet:
+            fleet.add("web-1", "web-2")
+            fleet.job("all", approval=True)
+            fleet.job("one", hosts="web-1", all=False, approval=True)
+            refused, *approved = (self.node.trigger(job)["id"] for job in ("all", "all", "all", "one"))
+            self.post("ann", f"executions/{refused}/refuse")
+            self.assertEqual(fleet.started("all") + fleet.started("one"), [])
+            for run in approved:
+                self.post("ann", f"executions/{run}/approve")
+            self.assertEqual([(self.node.ended(run)["status"], sorted(fleet.started(run))) for run in approved],
+                             [("success", ["web-1", "web-2"])] * 2 + [("success", ["web-1"])])
+
+
+class InCluster(TestCase):
+    def test_one_decision_covers_all_nodes_and_survives_a_new_leader(self):
+        with Cluster() as cluster:
+            old = cluster.leader()
+            wait_for(lambda: old.status()["feature_level"] >= 3, "feature level 3")
+            old.create(name="load", schedule="@manually", command="true", placement="all", approval=True)
+            wait_for(lambda: len(old.get("/api/v1/cluster/nodes").json["nodes"]) == 3, "all nodes")
+            approved, refused = (old.trigger("load")["executions"] for _ in range(2))
+            self.assertEqual(old.post("/api/v1/cluster/transfer-leadership", {"node_id": cluster.followers()[0].name}).status, 200)
+            cluster.settle()
+            self.assertEqual([run["id"] for run in waiting(old, "load", 2)], [approved[0], refused[0]])
+            self.assertEqual(old.post(f"/api/v1/executions/{refused[1]}/refuse").status, 200)
+            self.assertEqual(old.post(f"/api/v1/executions/{approved[-1]}/approve").status, 200)
+            self.assertEqual([old.ended(run)["status"] for run in approved + refused], ["success"] * 3 + ["cancelled"] * 3)
+
+
+if __name__ == "__main__":
+    unittest.main()
