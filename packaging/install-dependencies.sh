@@ -112,15 +112,18 @@ dnf_install() {
             "  dnf install epel-release && /usr/bin/crb enable     (RHEL: install epel-release as the documentation of EPEL says)"
 }
 
-has_react_18() {
-    grep -qsE '"version": *"(1[89]|[2-9][0-9])\.' "$WEB_PREFIX/node_modules/react-dom/package.json" /usr/share/nodejs/react-dom/package.json
+# The build takes all modules from one folder: the first that has React.
+has_web_modules() {
+    modules=$WEB_PREFIX/node_modules
+    [ -e "$modules/react-dom/package.json" ] || modules=/usr/share/nodejs
+    grep -qsE '"version": *"(1[89]|[2-9][0-9])\.' "$modules/react-dom/package.json" && [ -e "$modules/dagre/package.json" ]
 }
 
-# Fedora and RHEL have no package of React, and Ubuntu 22.04 has React 17.
+# Fedora and RHEL have no packages of React and dagre, and Ubuntu 22.04 has React 17.
 install_web_from_npm() {
     "${manager}_install" npm
     as_root npm install --prefix "$WEB_PREFIX" --ignore-scripts --no-audit --no-fund --no-package-lock --loglevel error \
-        react@18.3.1 react-dom@18.3.1 esbuild@0.17.19
+        react@18.3.1 react-dom@18.3.1 dagre@0.8.5 esbuild@0.17.19
 }
 
 case $what in
@@ -146,7 +149,7 @@ else
 fi
 # shellcheck disable=SC2046 # a list
 "${manager}_install" $(listed "$column")
-has_react_18 || install_web_from_npm
+has_web_modules || install_web_from_npm
 if [ "$what" = test ]; then
     for tools in openapi identity web; do
         sh "$here/../tests/$tools/install.sh" >/dev/null

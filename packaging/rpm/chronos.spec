@@ -19,7 +19,7 @@ Source0:        chronos-%{version_}.tar.gz
 BuildRequires:  gcc, cmake >= 3.22, ninja-build, pkgconf-pkg-config
 BuildRequires:  libuv-devel >= 1.42, cjson-devel, libyaml-devel, lmdb-devel, sqlite-devel, libcurl-devel, openssl-devel >= 3.0, libzstd-devel, zlib-devel, libpq-devel, mosquitto-devel
 BuildRequires:  llhttp-devel, libxcrypt-devel, libical-devel
-# The web page also needs esbuild and React, which packaging/install-dependencies.sh gets from npm.
+# The web page also needs esbuild, React and dagre, which packaging/install-dependencies.sh gets from npm.
 Requires:       chronos-common = %{version}-%{release}
 # libcurl-minimal, the default of RHEL 9, has no SMTP.
 Requires:       libcurl-full

@@ -118,7 +118,7 @@ class Health(PageCase):
             page.press("load")
             page.sees(r"(?s)Blocked.*See transform")
             page.press("skipped: its parent transform failed")
-            page.sees(r"(?s)Skipped because of\s+transform.*Its round\s+transform\s+failed.*load\s+skipped.*publish\s+skipped")
+            page.sees(r"(?s)Skipped because of\s+transform.*Its round\s+See the graph\s+transform\s+failed.*load\s+skipped.*publish\s+skipped")
             page.press("transform", "dd a")
             page.sees("transform failed: exit code 3")
 

@@ -17,6 +17,14 @@ const ACTIONS = {
   "execution.pause": "paused a run of",
   "execution.resume": "resumed a run of",
   "execution.give_up": "gave up a host in a run of",
+  "execution.approve": "approved a run of",
+  "execution.refuse": "refused a run of",
+  "call.create": "added calls to",
+  "call.delete": "deleted a call of",
+  "call.repeat": "repeated failed calls of",
+  "call.drop": "dropped failed calls of",
+  "round.cancel": "cancelled a round of",
+  "round.resume": "resumed a round of",
   "host.join": "added the host",
   "host.delete": "removed the host",
   "host_token.create": "created the host token",
@@ -48,6 +56,8 @@ function place({type, id, name, job_id: job, job_name: jobName}) {
       return {name: name || id, href: `#/jobs/${name || id}`};
     case "execution":
       return {name: jobName || "a job", href: `#/runs/${id}`};
+    case "round":
+      return {name: jobName || "a job", href: `#/rounds/${id}`};
     case "backfill":
       return {name: jobName || "a job", href: `#/jobs/${job}`};
     case "host":

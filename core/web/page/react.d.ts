@@ -1,3 +1,4 @@
-// For tsc alone: the page uses few functions of React, whose arguments are not checked.
+// For tsc alone: the page uses few functions of React and dagre, whose arguments are not checked.
 declare module "react";
 declare module "react-dom/client";
+declare module "dagre";

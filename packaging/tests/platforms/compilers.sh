@@ -31,7 +31,7 @@ musl() {
     ninja -C build-musl -t targets all | sed -n 's/^\(.*\.c\.o\): .*/\1/p' | xargs ninja -C build-musl -k 0
 }
 
-# gcc, glibc, libuv, libcurl and libpq as in RHEL 9; CMake as in Ubuntu 22.04; React from npm, as on both.
+# gcc, glibc, libuv, libcurl and libpq as in RHEL 9; CMake as in Ubuntu 22.04; React and dagre from npm, as on both.
 oldest() {
     export SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt
     [ -d /old-tools ] || micromamba create -q -y -p /old-tools -c conda-forge gcc_linux-64=11 sysroot_linux-64=2.34 cmake=3.22

@@ -25,7 +25,7 @@ export const Lines = ({value, onChange, placeholder, required, ...rest}) =>
   );
 
 /** What a person writes for a value. It counts while the value is the one that was made of it: others may change it, too. */
-function useWritten(value, toText) {
+export function useWritten(value, toText) {
   const [written, setWritten] = useState({text: toText(value), of: JSON.stringify(value), wrong: ""});
   return [written.of === JSON.stringify(value) ? written : {text: toText(value), wrong: ""}, setWritten];
 }

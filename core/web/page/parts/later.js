@@ -4,13 +4,16 @@ import * as api from "../api.js";
 import * as clock from "../clock.js";
 import * as words from "../words.js";
 import * as yaml from "../yaml.js";
+import * as approval from "./approval.js";
+import * as charts from "./charts.js";
 import * as pages from "./pages.js";
 import * as parts from "./parts.js";
 import * as table from "./table.js";
+import * as values from "./values.js";
 
 const {h, useEffect, useState} = react;
-const MODULES = {h: react, api, clock, words, yaml, pages, parts, table}; // CMakeLists.txt has the same names
-const find = (path) => MODULES[/([^/]+)\.js$/.exec(path)[1]];
+const MODULES = {h: react, api, clock, words, yaml, approval, charts, pages, parts, table, values}; // CMakeLists.txt has the same names
+const find = (path) => MODULES[/([^/]+)\.js$/.exec(path)[1]]; // throws for "lodash/...", so dagre takes graph/lodash.js
 
 let views = null;
 let loading = null;

@@ -136,7 +136,12 @@ export const sayStarted = (run) =>
 /** The warnings of an answer, to follow a sentence. */
 export const noted = (answer) => (answer.warnings?.length ? ` Note: ${answer.warnings.join("; ")}.` : "");
 
-export const runNow = (name) => act("POST", `jobs/${name}/trigger`, undefined, sayStarted);
+/** Triggers a job, or opens the form of its values if it takes any. `like`: the id of a run whose parameters the form begins with. */
+export async function runNow(name, like = "") {
+  const takes = await call("GET", `jobs/${name}/params`).catch(() => null); // the trigger says what is wrong
+  if (takes && Object.keys(takes.params).length + takes.outputs.length > 0) location.hash = `#/jobs/${name}/trigger${like && `?like=${like}`}`;
+  else await act("POST", `jobs/${name}/trigger`, undefined, sayStarted);
+}
 export const disable = (name) =>
   act("POST", `jobs/${name}/disable`, undefined, (job) =>
     sayChanged(job, `${name} is disabled. Its schedule starts no run until you enable it.${noted(job)}`, {text: "Undo", onClick: () => enable(name)}),
@@ -185,6 +190,32 @@ export function Confirm({title, children, action, otherwise = "Keep it as it is"
     ),
   );
 }
+
+/** A dialog with a form, which stays open with its text if `onConfirm` throws. */
+export function Ask({title, children, action, isReady = true, onConfirm, onClose}) {
+  const ref = useRef(null);
+  const [state, setState] = useState(null); // {problem}, or {} while the request is on its way
+  useEffect(() => ref.current.showModal(), []);
+  const submit = (event) => {
+    event.preventDefault();
+    setState({});
+    onConfirm().then(() => ref.current?.close(), (problem) => setState({problem}));
+  };
+  return h("dialog", {ref, onClose, "aria-labelledby": "ask"},
+    h("form", {onSubmit: submit},
+      h("h2", {id: "ask"}, title),
+      children,
+      state?.problem && h("p", {className: "field problem", role: "alert"}, `Not done: ${explain(state.problem)}`),
+      h("div", {className: "actions"},
+        h(Button, {primary: true, type: "submit", disabled: !isReady || Boolean(state && !state.problem)}, action),
+        h(Button, {onClick: () => ref.current.close()}, "Not now"),
+      ),
+    ),
+  );
+}
+
+/** Terms with their texts, side by side. Entries that are false are left out. */
+export const Facts = ({of}) => h("dl", {className: "facts"}, of.filter(Boolean).map(([term, text]) => h("div", {key: term}, h("dt", null, term), h("dd", null, text))));
 
 /** The next times of a schedule, also on its own clock. @param {{times: string[], timezone: string, now: number}} props */
 export const NextTimes = ({times, timezone, now}) =>

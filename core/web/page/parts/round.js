@@ -19,10 +19,12 @@ function inOrder(runs) {
 /** The runs of a round. A run that causes nothing else has no such list. */
 export function Round({run, now}) {
   const {data} = useApi(run.round ? `executions?round=${run.round}&limit=${SHOWN}` : null, {topics: ["run"]});
-  if (!data || data.executions.length < 2) return null;
+  const isFirst = data?.executions.length === 1 && !run.completed_at && !run.call; // steps may follow
+  const planned = useApi(isFirst ? `rounds/${run.round}` : null, {topics: [], everyMs: 600000}).data?.steps.length;
+  if (!data || (data.executions.length < 2 && !(planned > 1))) return null;
   const runs = inOrder(data.executions);
   return h("section", {className: "within"},
-    h("h2", null, "Its round"),
+    h("div", {className: "title"}, h("h2", null, "Its round"), h("a", {href: `#/rounds/${run.round}?step=${run.job_id}`}, "See the graph")),
     h("ul", {className: "lines"},
       runs.map((one) =>
         h("li", {key: one.id},
@@ -34,6 +36,13 @@ export function Round({run, now}) {
     ),
     data.next_cursor && h("p", {className: "further"}, h("a", {href: `#/runs?round=${run.round}`}, "All runs of this round")),
   );
+}
+
+/** The way from a job to its pipeline. A job without parents must ask whether it has one. */
+export function PipelineLink({job}) {
+  const hasParents = job.depends_on?.length > 0;
+  const {data} = useApi(hasParents ? null : `jobs/${job.id}/pipeline`, {topics: [], everyMs: 600000});
+  return (hasParents || data?.steps.length > 1) && h("a", {className: "button", href: `#/jobs/${job.name}/pipeline`}, "Pipeline");
 }
 
 const End = ({end, now}) => {

@@ -3,6 +3,7 @@ import {Fragment, h, useEffect, useState} from "../h.js";
 import {call, useAccess, useApi} from "../api.js";
 import {count, editable, exactly, readTime, zoneName} from "../words.js";
 import {errorAt, Field} from "../parts/form.js";
+import {useValues} from "../parts/params.js";
 import {act, Action, Check, explain, say, useRested, Waiting} from "../parts/parts.js";
 
 const MINUTE = 60000;
@@ -48,7 +49,8 @@ export function Backfill({name, query, now}) {
   const {data: job, error} = useApi(`jobs/${name}`, {topics: []});
   const [draft, setDraft] = useState(() => ({...range(query, now), parallel: Number(query.get("parallel")) || 1, again: false, dependents: query.get("dependents") !== "false"}));
   const [from, to] = [draft.from, draft.to].map((text) => readTime(text, now));
-  const question = from && to ? JSON.stringify({from: iso(from), to: iso(to), parallel: Number(draft.parallel), include_done: draft.again, dependents: draft.dependents}) : "";
+  const values = useValues(name, null, {isWhole: false});
+  const question = from && to && values.isReady ? JSON.stringify({from: iso(from), to: iso(to), parallel: Number(draft.parallel), include_done: draft.again, dependents: draft.dependents, ...values.body}) : "";
   const plan = usePlan(name, question);
   if (!job) return h(Waiting, {what: `job ${name}`, error});
   const set = (one) => (value) => setDraft({...draft, [one]: value});
@@ -71,6 +73,7 @@ export function Backfill({name, query, now}) {
         h(Field, {label: `From, ${zoneName()}`, required: true, value: draft.from, error: errorOf("from", from), onChange: typed("from")}),
         h(Field, {label: `To, ${zoneName()}`, required: true, value: draft.to, error: errorOf("to", to), onChange: typed("to")}),
         job.concurrency === "allow" && h(Field, {label: "Runs at the same time", type: "number", min: 1, max: 100, required: true, value: draft.parallel, error: errorAt(plan.error, "parallel"), onChange: typed("parallel")}),
+        values.fields,
         h(Check, {text: "Also times whose run has succeeded", checked: draft.again, onChange: set("again")}),
         h(Check, {text: "Start the jobs that depend on it, too", checked: draft.dependents, onChange: set("dependents")}),
         h("div", {className: "actions"},

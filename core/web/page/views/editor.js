@@ -3,6 +3,7 @@ import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, useAccess, useApi} from "../api.js";
 import {after, beyondExit, capital, duration, exactly, field, hasSchedule, kind, plain, result, value, zone, zoneName} from "../words.js";
 import {Action, Button, copy, explain, Mark, NextTimes, noted, sayChanged, useRested, Waiting} from "../parts/parts.js";
+import {PIPELINE_FIELDS, PipelineFields} from "../parts/declarations.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
 import {Choice, errorAt, Field, Names, Options, Parsed} from "../parts/form.js";
 import {Placement} from "../parts/placement.js";
@@ -76,7 +77,7 @@ function Known({executor}) {
 /** The job with another executor, or with pings in place of one. */
 function withWork({executor, config, ping, ...job}, next) {
   if (next !== PING) return {...job, schedule: job.schedule ?? PRESET, retry_policy: job.retry_policy || RETRY, executor: next, config: {shell: {command: ""}, http: {url: ""}}[next] || {}};
-  const {retry_policy, placement, autonomous, rollout, locks, ...rest} = job;
+  const {retry_policy, placement, autonomous, rollout, locks, params, outputs, skip_exit_codes, approval, calls, ...rest} = job;
   return {...rest, ping: {grace: "5m"}};
 }
 
@@ -258,7 +259,7 @@ function readJob(text, job) {
   const [file, more] = readYaml(text);
   if (more || !file || !isGroup(file)) throw new Error("write one job here: name, schedule, command");
   const list = [...NAME_LISTS, "depends_on"].find((name) => file[name] && !Array.isArray(file[name]));
-  const group = ["tags", "retry_policy", "config", "ping", "rollout"].find((name) => file[name] && !isGroup(file[name]));
+  const group = ["tags", "retry_policy", "config", "ping", "rollout", "params", "calls"].find((name) => file[name] && !isGroup(file[name]));
   if (list) throw new Error(`${list} is a list, such as [a, b]`);
   if (file.placement?.hosts && !Array.isArray(file.placement.hosts)) throw new Error("placement.hosts is a list, such as [a, b]");
   if (group) throw new Error(`${group} has fields of its own`);
@@ -345,7 +346,7 @@ function store(name, base, job) {
 }
 
 /** Errors of these fields appear beside their controls. */
-const SHOWN = [...MORE, "name", "description", "schedule", "timezone", "config", "executor", "command", "webhook", "timeout", "ping/every", "ping/grace", "retry_policy/max_attempts", "retry_policy/initial_interval"];
+const SHOWN = [...MORE, ...PIPELINE_FIELDS, "name", "description", "schedule", "timezone", "config", "executor", "command", "webhook", "timeout", "ping/every", "ping/grace", "retry_policy/max_attempts", "retry_policy/initial_interval"];
 
 export function Editor({name, query, now}) {
   const {data: stored, error: missing} = useApi(name ? `jobs/${name}` : null, {topics: []});
@@ -407,6 +408,7 @@ export function Editor({name, query, now}) {
         h(Limits, {job, set, errorOf}),
         h(Notifiers, {job, set}),
         h(More, {key: base.version, job, set, setJob, errorOf}),
+        !job.ping && h(PipelineFields, {key: `pipeline ${base.version}`, job, set, errorOf}),
         others && h("p", {className: "field problem", role: "alert"}, `Not saved. ${others}`),
         h("div", {className: "actions"},
           h(Action, {needs: "editor", primary: true, type: "submit", disabled: Boolean(meaning?.error && !job.depends_on && !job.ping?.every)}, "Save"),

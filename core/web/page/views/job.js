@@ -1,16 +1,18 @@
 // One job: how it goes, every time it was due, what it does, and what was changed.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {may, useApi} from "../api.js";
-import {after, capital, count, duration, editable, exactly, field, hasSchedule, healthMark, healthWords, kind, openRuns, parentsOf, place, placement, plain, readTime, result, rollout, value, when, zoneName} from "../words.js";
+import {after, capital, count, duration, editable, exactly, field, hasSchedule, healthMark, healthWords, kind, number, openRuns, parentsOf, place, placement, plain, readTime, result, rollout, value, when, zoneName} from "../words.js";
 import {OPTIONAL} from "../fields.js";
 import {Durations} from "../parts/charts.js";
 import {Change} from "../parts/table.js";
 import {act, Action, Button, cancel, Check, Confirm, disable, enable, JobLink, joined, Mark, NextTimes, runNow, say, Title, Waiting} from "../parts/parts.js";
+import {Approval} from "../parts/approval.js";
 import {Backfills} from "../parts/backfills.js";
 import {later} from "../parts/later.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
 import {PingUrl} from "../parts/ping.js";
-import {Join} from "../parts/round.js";
+import {Join, PipelineLink} from "../parts/round.js";
+import {valueText} from "../parts/values.js";
 
 const JobCopies = later("JobCopies");
 
@@ -48,7 +50,7 @@ function RunRow({run, now}) {
   const facts = [
     run.duration_ms !== null && duration(run.duration_ms),
     run.attempts.length > 1 && `${run.attempts.length} attempts`,
-    run.trigger !== "schedule" && {manual: "by hand", catchup: "late, after a missed time", backfill: "backfill", replay: "repeated", dependency: "after another job"}[run.trigger],
+    run.trigger !== "schedule" && {manual: "by hand", catchup: "late, after a missed time", backfill: "backfill", replay: "repeated", dependency: "after another job", call: "a call"}[run.trigger],
     !run.hosts && place(run),
   ];
   return h("li", null,
@@ -181,6 +183,18 @@ const SHARED = {
 };
 const links = (list, all) => joined(all.map((one) => h("a", {href: `#/settings/${list}/${encodeURIComponent(one)}`}, one)));
 
+function pipelineSettings({params, outputs, skip_exit_codes: codes, approval, calls}) {
+  const param = ([name, one]) => h("div", {key: name}, h("code", null, name + (one.default === undefined ? "" : `=${valueText(one.default)}`)), h("span", {className: "quiet"}, ` ${one.description || one.type}`));
+  const list = (...parts) => parts.filter(Boolean).join(", ");
+  return [
+    params && ["Parameters", Object.entries(params).map(param)],
+    outputs && ["Outputs", list(...(Array.isArray(outputs) ? outputs : Object.keys(outputs)))],
+    codes && ["Exit codes that skip the steps below", list(...codes)],
+    approval && ["Approval", list(`By the role ${approval.role}`, approval.others_only && "not by who started the round", approval.timeout && `refused after ${approval.timeout}`)],
+    calls && ["Calls of each group", list(calls.group_rate, calls.group_max_concurrent && `${calls.group_max_concurrent} at once`)],
+  ];
+}
+
 /** The fields that a person looks for, then all others that differ from nothing. */
 function settings(job) {
   const {config = {}, retry_policy: retry, executor} = job;
@@ -203,6 +217,7 @@ function settings(job) {
     job.after_last && ["After its last run", AFTER_LAST[job.after_last]],
     ["Tags", Object.entries(job.tags).map((tag) => tag.join("=")).join(", ") || "none"],
     job.depends_on?.length > 0 && ["Runs after", h(Parents, {job})],
+    ...pipelineSettings(job),
     ...Object.entries(SHARED).map(([name, [list, text]]) => job[name]?.length > 0 && [text, links(list, job[name])]),
     ...OPTIONAL.filter((name) => name !== "after_last").map(
       (name) => job[name] && job[name] !== "0s" && [name.replaceAll("_", " "), String(job[name])],
@@ -301,7 +316,7 @@ function OpenRuns({name, status, now}) {
   const runs = useApi(`jobs/${name}/executions?status=${status}&limit=${OPEN + 1}`, {topics: ["run"]}).data?.executions || [];
   return h(Fragment, null,
     runs.slice(0, OPEN).map((run) =>
-      h("p", {key: run.id, className: "notice going"},
+      run.approval?.state === "waiting" ? h(Approval, {key: run.id, run, isNamed: true, now}) : h("p", {key: run.id, className: "notice going"},
         h("a", {href: `#/runs/${run.id}`}, h("strong", null, capital(result(run, now)))),
         `${place(run) && !run.hosts ? `, on ${place(run)}` : ""}, due ${when(Date.parse(run.scheduled_time), now)}. `,
         h(Action, {onClick: () => cancel(run)}, "Cancel"),
@@ -327,6 +342,16 @@ function Handover({job: {name, handover}}) {
   );
 }
 
+function Calls({job}) {
+  const {name, call_counts: counts} = job;
+  const takesCalls = job.executor && !job.approval && !job.autonomous && job.placement !== "all" && !job.placement?.all;
+  const some = ["failed", "running", "waiting"].filter((status) => counts?.[status] > 0);
+  return (takesCalls || counts) && h("section", null,
+    h("div", {className: "title"}, h("h2", null, "Calls"), h("a", {href: `#/jobs/${name}/calls`}, "See the calls")),
+    h("p", {className: some.length > 0 ? undefined : "quiet"}, some.length > 0 ? joined(some.map((status) => h("a", {href: `#/jobs/${name}/calls?status=${status}`}, `${number(counts[status])} ${status}`))) : "No call waits."),
+  );
+}
+
 function Head({job, now}) {
   const {name} = job;
   const pause = usePauses().find((one) => one.id === job.health.pause);
@@ -343,6 +368,7 @@ function Head({job, now}) {
     });
   const actions = h(Fragment, null,
     !job.quarantined && h(Action, {primary: true, onClick: () => runNow(name)}, "Run now"),
+    h(PipelineLink, {job}),
     pause ? h(Resume, {pause, name}) : job.enabled && h(Action, {onClick: () => setPausing(true)}, "Pause"),
     job.enabled ? h(Action, {onClick: () => disable(name)}, "Disable") : h(Action, {onClick: () => enable(name)}, "Enable"),
     h(Action, {needs, onClick: () => (location.hash = `#/jobs/${name}/edit`)}, "Edit"),
@@ -387,6 +413,7 @@ export function Job({name, query, now}) {
       h("div", null,
         h(Upcoming, {job, now}),
         h(DidItRun, {name, first: asked ? Date.parse(asked.scheduled_time) : now, now}),
+        h(Calls, {job}),
         h(Settings, {job}),
       ),
     ),

@@ -16,6 +16,7 @@ const EVENTS = [
   ["running_too_long", "runs too long", "long runs"],
   ["silent", "has no success for too long", "silence"],
   ["held", "cannot be scheduled or placed", "held jobs"],
+  ["approval", "waits for approval", "approvals"],
   ["blocked", "is skipped because of another job", "blocked jobs"],
 ];
 const USUAL = EVENTS.map(([event]) => event).filter((event) => event !== "blocked"); // the job that failed sends a message
@@ -34,7 +35,10 @@ const FIELDS = {
   shell: [["command", "Command", "It runs on one of the nodes. $CHRONOS_EVENT_SUBJECT has the message."]],
 };
 
-const tells = ({on}) => (USUAL.every((event) => on.includes(event)) ? "everything" : EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", "));
+function tells({on}) {
+  if (USUAL.every((event) => on.includes(event) || event === "approval")) return on.includes("approval") ? "everything" : "everything but approvals";
+  return EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", ");
+}
 const toRun = (run) => ({href: `#/runs/${run.id}`, text: "See the result"});
 const test = (name) => act("POST", `notifiers/${encodeURIComponent(name)}/test`, undefined, (run) => say(`Test message queued for ${name}, with its saved settings.`, toRun(run)));
 const Test = ({name, ...rest}) => h(Action, {needs: "editor", onClick: () => test(name), ...rest}, "Send a test message");
@@ -66,7 +70,7 @@ function Type({draft, set, errorOf}) {
   const types = Object.entries(TYPES).map(([one, {text}]) => [one, text]);
   const choose = (next) => {
     setWhole(!FIELDS[next]);
-    set({executor: TYPES[next]?.executor || next, config: TYPES[next]?.config || {}});
+    set({executor: TYPES[next]?.executor || next, config: TYPES[next]?.config || {}, on: draft.on.filter((event) => event !== "approval" || next !== "pagerduty")}); // an approval is no incident
   };
   const change = (name) => (value) => set({config: {...config, [name]: value}});
   const fieldOf = ([name, label, help, isOptional = false]) => {

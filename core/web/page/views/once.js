@@ -1,8 +1,9 @@
-// One run with other options than those of the job, which stays as it is.
+// One run with parameters, or with other options than those of the job, which stays as it is.
 import {Fragment, h, useState} from "../h.js";
 import {call, may, useApi} from "../api.js";
 import {mergePatch} from "../document.js";
 import {errorAt, Field, Options} from "../parts/form.js";
+import {useValues} from "../parts/params.js";
 import {Action, Check, explain, sayStarted, Waiting} from "../parts/parts.js";
 
 const MAIN = {shell: ["command", "Command"], http: ["url", "URL"]};
@@ -18,19 +19,21 @@ function Config({executor, config, onChange, error}) {
   );
 }
 
-export function Once({name}) {
+/** `first`: the parameters that the form begins with. `isPlain`: only values can be given. */
+export function Once({name, first = undefined, isPlain = false}) {
   const {data: job, error} = useApi(`jobs/${name}`, {topics: []});
   const [edit, setEdit] = useState(null); // {base, config}: as in the editor
   const [force, setForce] = useState(false);
   const [dependents, setDependents] = useState(true);
   const [problem, setProblem] = useState(null);
-  if (!job) return h(Waiting, {what: `job ${name}`, error});
+  const values = useValues(name, problem, {first});
+  if (!job || !values.isReady) return h(Waiting, {what: `job ${name}`, error});
   const {base, config} = edit || {base: job.config, config: job.config};
   const start = async (event) => {
     event.preventDefault();
     const changes = mergePatch(base, config);
     try {
-      const run = await call("POST", `jobs/${name}/trigger`, {...(Object.keys(changes).length > 0 && {config: changes}), force, dependents});
+      const run = await call("POST", `jobs/${name}/trigger`, {...(Object.keys(changes).length > 0 && {config: changes}), ...values.body, force, dependents});
       location.hash = `#/runs/${run.id}`;
       sayStarted(run);
     } catch (reason) {
@@ -39,14 +42,22 @@ export function Once({name}) {
   };
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href: `#/jobs/${name}`}, name)),
-    h("h1", null, "Run it once with changes"),
-    h("p", {className: "lead"}, `${name} itself stays as it is.`),
+    h("h1", null, isPlain ? `Run ${name}` : "Run it once with changes"),
+    h("p", {className: "lead"}, isPlain ? "The values count for this run and for the steps below it." : `${name} itself stays as it is.`),
     h("form", {className: "form", onSubmit: start},
-      may("editor") && h(Config, {executor: job.executor, config, error: errorAt(problem, "config"), onChange: (next) => setEdit({base, config: next})}),
+      values.fields,
+      !isPlain && may("editor") && h(Config, {executor: job.executor, config, error: errorAt(problem, "config"), onChange: (next) => setEdit({base, config: next})}),
       h(Check, {text: "Even if the previous run is still running", checked: force, onChange: setForce}),
       h(Check, {text: "Start the jobs that depend on it, too", checked: dependents, onChange: setDependents}),
       problem && h("p", {className: "field problem", role: "alert"}, `Not started. ${explain(problem)}`),
       h("div", {className: "actions"}, h(Action, {primary: true, type: "submit"}, "Run it now"), h("a", {className: "button", href: `#/jobs/${name}`}, "Leave without a run")),
     ),
   );
+}
+
+/** With `like`, the form begins with the parameters of that run. */
+export function Trigger({name, query}) {
+  const like = /^\w+$/.test(query.get("like") || "") && query.get("like");
+  const {data: run, error} = useApi(like ? `executions/${like}` : null, {topics: []});
+  return like && !run && !error ? null : h(Once, {name, first: run?.params, isPlain: true});
 }

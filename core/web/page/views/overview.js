@@ -2,6 +2,7 @@
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {isLost, may, useApi, useServer} from "../api.js";
 import {about, capital, clock, coming, count, day, healthMark, healthWords, isAway, kind, number, openRuns, placement, plain, result, when} from "../words.js";
+import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
 import {countProblems, PROBLEMS} from "../parts/health.js";
 import {Action, Button, disable, enable, JobLink, joined, Mark, runNow, Waiting} from "../parts/parts.js";
@@ -26,13 +27,14 @@ const STRAYS = [
 const straysOf = (copies) => STRAYS.map(([stages, what, more]) => ({stages, what, more, n: stages.split(",").reduce((sum, stage) => sum + (copies?.stages[stage] || 0), 0)})).filter(({n}) => n > 0);
 
 /** `counts`: jobs by health. `lost`: the number of lost hosts. */
-function headline(counts, gone, notifiers, lost, strays) {
+function headline(counts, gone, notifiers, lost, strays, approvals) {
   const n = countProblems(counts);
   if (n > 0) return `${count(n, "job")} ${n === 1 ? "needs" : "need"} attention`;
   if (gone.length > 0) return down(gone);
   if (lost > 0) return areLost(lost);
   if (notifiers.length > 0) return mute(notifiers);
   if (strays.length > 0) return "Copies on hosts need attention";
+  if (approvals.length > 0) return approvals.length === 1 ? "A run waits for approval" : "Runs wait for approval";
   if (counts.ok) return counts.paused ? "No job needs attention" : "Everything runs as planned";
   return `All jobs are ${["paused", "disabled"].filter((state) => counts[state]).join(" or ")}`;
 }
@@ -88,8 +90,9 @@ function Trouble({item, blocked, now}) {
       blocked.length > 0 && h("p", {className: "blocked"}, h(Mark, {of: "miss"}), "It blocks ", joined(blocked.map((one) => h(JobLink, {name: one.job_name})))),
     ),
     h("div", {className: "actions"},
-      ["failing", "missed", "silent"].includes(state) && !isQuarantined && h(Action, {onClick: () => runNow(name), "aria-label": `Run now: ${name}`}, "Run now"),
+      ["failing", "missed", "silent"].includes(state) && !isQuarantined && h(Action, {onClick: () => runNow(name, execution || ""), "aria-label": `Run now: ${name}`}, "Run now"),
       execution && h("a", {className: "button", href: `#/runs/${execution}`, "aria-label": `See the run of ${name}`}, "See the run"),
+      execution && blocked.length > 0 && h("a", {className: "button", href: `#/rounds/${execution}`, "aria-label": `See the round of ${name}`}, "See the round"),
       isQuarantined && h(Action, {onClick: () => enable(name), "aria-label": `Enable ${name}`}, "Enable"),
       !isQuarantined && h(Action, {onClick: () => disable(name), "aria-label": `Disable ${name}`}, "Disable"),
     ),
@@ -191,7 +194,7 @@ function Within({start, step, now}) {
 function Running({items, open, now}) {
   const runs = useApi("executions?status=running&overview=true&limit=20", {topics: ["run"]}).data?.executions || [];
   return h("section", null,
-    h("div", {className: "title"}, h("h2", null, "Running now"), h("a", {href: "#/runs"}, "All runs")),
+    h("div", {className: "title"}, h("h2", null, "Running now"), h("span", null, h("a", {href: "#/runs"}, "All runs"), ", ", h("a", {href: "#/rounds"}, "rounds"))),
     open?.waiting > 0 && h("p", null, h("a", {href: "#/runs?status=pending"}, openRuns(open))),
     runs.length === 0
       ? h("p", {className: "quiet"}, "Nothing runs at the moment.")
@@ -250,11 +253,11 @@ export function Overview({now}) {
   const {copies} = data.counts;
   const strays = straysOf(copies);
   if (data.counts.jobs === 0 && strays.length === 0) return h(FirstStart);
-  const {attention: items, counts: {health}, notifiers = [], lost_hosts: lostHosts = [], paused_rollouts: rollouts = []} = data;
+  const {attention: items, counts: {health}, notifiers = [], lost_hosts: lostHosts = [], paused_rollouts: rollouts = [], approvals = []} = data;
   const lost = lostHosts.reduce((sum, entry) => sum + entry.count, 0);
   const gone = isLost() ? [] : nodes.filter((one) => !one.reachable && !one.draining);
   return h(Fragment, null,
-    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(health, gone, notifiers, lost, strays)),
+    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(health, gone, notifiers, lost, strays, approvals)),
     h("p", {className: "lead"},
       isLost()
         ? h(Fragment, null,
@@ -264,6 +267,7 @@ export function Overview({now}) {
         : summary(health, gone, notifiers, lost),
     ),
     h(PauseNotices, {pauses, now}),
+    approvals.length > 0 && h(Approvals, {now}),
     rollouts.map((one) =>
       h("p", {key: one.execution, className: "notice"},
         h("strong", null, `A rollout of ${one.job_name} is paused,`),

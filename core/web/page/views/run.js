@@ -2,13 +2,15 @@
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {about, beyondExit, clockSeconds, distance, duration, isAway, kind, owner, result, sentence, when} from "../words.js";
-import {act, Action, cancel, Confirm, disable, joined, Mark, RunLinks, runNow, sayStarted, Title, Waiting} from "../parts/parts.js";
+import {Approval, decision} from "../parts/approval.js";
+import {act, Action, cancel, Confirm, disable, Facts, joined, Mark, RunLinks, runNow, sayStarted, Title, Waiting} from "../parts/parts.js";
 import {Output} from "../parts/output-box.js";
 import {GiveUp, polling, Rollout, RolloutActions} from "../parts/rollout.js";
 import {Round} from "../parts/round.js";
+import {Values} from "../parts/values.js";
 import {yaml} from "../yaml.js";
 
-const TRIGGERS = {manual: "Started by hand", backfill: "Backfill for", replay: "Repeated for", dependency: "Round of"};
+const TRIGGERS = {manual: "Started by hand", backfill: "Backfill for", replay: "Repeated for", dependency: "Round of", call: "Called for"};
 
 /** Where the time went: waiting, each attempt, and the waits between them. */
 function Attempts({run, now}) {
@@ -48,6 +50,9 @@ function facts(run, good, now) {
     !["replay", "backfill", "dependency"].includes(run.trigger) && (started || !isOver) && ["Waited", duration(Math.max(0, (started || now) - due))],
     started && (isAway(run) ? ["Started", distance(started, now)] : [isOver ? "Took" : "Running for", duration(Math.max(0, end - started))]),
     run.parents?.length > 0 && [run.reason === "parent" ? "Skipped because of" : "Started by", h(RunLinks, {ids: run.parents})],
+    decision(run, now),
+    run.call && ["Call", h("a", {href: `#/jobs/${run.job_name}/calls?key=${encodeURIComponent(run.call.key)}`}, run.call.key)],
+    run.call?.group && ["Group", run.call.group],
     run.waits_for && ["Lock", h("a", {href: "#/settings/locks"}, run.waits_for.lock)],
     run.waits_for?.holders.length > 0 && ["Held by", joined(run.waits_for.holders.map((one) => h("a", {href: `#/runs/${one.execution}`}, one.job)))],
     run.fencing_number && ["Fencing number", String(run.fencing_number)],
@@ -57,7 +62,7 @@ function facts(run, good, now) {
     run.node_id && ["Node", run.node_id],
     run.attempts.length > 0 && ["Attempts", String(run.attempts.at(-1).attempt)],
     run.status !== "success" && good && ["Last success", h("a", {href: `#/runs/${good.id}`}, when(Date.parse(good.scheduled_time), now))],
-  ].filter(Boolean);
+  ];
 }
 
 /** What a repetition would run, asked of the daemon before. */
@@ -82,7 +87,7 @@ function Actions({run, now}) {
   return h(Fragment, null,
     run.hosts?.total > 0 && h(RolloutActions, {run}),
     isLive && run.host && h(LostHost, {run}),
-    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : h(Action, {primary: run.reason !== "parent" && !run.hosts, onClick: () => runNow(run.job_name)}, run.reason === "parent" ? "Run it anyway" : "Run again"),
+    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : h(Action, {primary: run.reason !== "parent" && !run.hosts, onClick: () => runNow(run.job_name, run.id)}, run.reason === "parent" ? "Run it anyway" : "Run again"),
     !isLive && (run.attempts.length > 0 || run.hosts?.total > 0) && h(Action, {onClick: () => act("POST", `executions/${run.id}/replay?dry_run=true`, undefined, setPlan)}, "Repeat as it was"),
     h(Action, {onClick: () => disable(run.job_name)}, "Disable the job"),
     plan && h(Repeat, {run, plan, now, onClose: () => setPlan(null)}),
@@ -105,7 +110,10 @@ export function Run({name: id, query, now}) {
   return h(Fragment, null,
     h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href}, name)),
     h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, now})}, h(Mark, {of: kind(run)}), title),
-    h("dl", {className: "facts"}, facts(run, good, now).map(([term, value]) => h("div", {key: term}, h("dt", null, term), h("dd", null, value)))),
+    h(Facts, {of: facts(run, good, now)}),
+    h(Approval, {run, now}),
+    h(Values, {title: "Parameters", of: run.params}),
+    h(Values, {title: "Outputs", of: run.outputs}),
     run.hosts?.stopped && h("p", {className: "notice"}, "Too many hosts have failed, so the rollout has stopped: no further host starts."),
     run.hosts ? h(Rollout, {run, first: query.get("host"), now}) : h(Output, {run}),
     h(Round, {run, now}),

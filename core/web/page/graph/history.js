@@ -1,0 +1,74 @@
+// Earlier rounds as a grid: a column for each round, the newest at the right, and a row for each box of the graph.
+import {Fragment, h, useMemo, useState} from "../h.js";
+import {useApi} from "../api.js";
+import {clock, count, day, duration, exactly} from "../words.js";
+import {useWidth} from "../parts/charts.js";
+import {Button, JobLink, Mark, Waiting} from "../parts/parts.js";
+import {brief, elapsed, markOf, roundMark, roundWords, tally, tallyWords} from "./steps.js";
+
+const [NAMES, COLUMN] = [150, 28]; // the least pixels for the names, and those for a round
+const ROUNDS_MAX = 30;
+const ROWS = 40; // before "Show all"
+const MANY_STEPS = 300; // with more, the grid is read every 30 s, not at each change
+
+/** For each round, the steps that it has of each box. */
+function cellsOf(rounds, boxes, steps) {
+  const boxOf = new Map(boxes.flatMap(({members}, box) => members.map((i) => [steps[i].job_id, box])));
+  return rounds.map((round) => {
+    const cells = boxes.map(() => []);
+    for (const step of round.steps) if (step.job_id) cells[boxOf.get(step.job_id)]?.push({...step});
+    return cells;
+  });
+}
+
+function Cell({steps, round, job, isCut, now}) {
+  if (steps.length === 0) return h("td", null, h("span", {className: "hidden"}, isCut ? "not listed" : "no run"));
+  const counts = tally(steps);
+  const [[state]] = counts;
+  const words = steps.length > 1 ? tallyWords(counts) : `${state === "success" ? "succeeded, " : ""}${brief(steps[0], now)}`;
+  return h("td", null, h("a", {href: `#/rounds/${round.id}?step=${job}`, tabIndex: -1, title: words, "aria-label": words}, h(Mark, {of: markOf(state)})));
+}
+
+function Column({round, longest, isHere, now}) {
+  const ms = elapsed(round, now);
+  const words = `Round of ${exactly(Date.parse(round.scheduled_time), now)} ${roundWords(round)}${ms === null ? "" : `, ${duration(ms)}`}`;
+  return h("th", {scope: "col"},
+    h("a", {href: `#/rounds/${round.id}`, title: words, "aria-current": isHere ? "page" : undefined},
+      h("span", {className: "hidden"}, words),
+      h("span", {className: `bar ${roundMark(round)}`, style: {height: `${Math.max(6, (100 * ms) / longest)}%`}}),
+    ),
+  );
+}
+
+function Grid({rounds, boxes, steps, here, now}) {
+  const [isAll, setAll] = useState(false);
+  const cells = useMemo(() => cellsOf(rounds, boxes, steps), [rounds, boxes]);
+  const longest = Math.max(1, ...rounds.map((round) => elapsed(round, now)));
+  const [first, last] = [rounds[0], rounds.at(-1)].map((round) => Date.parse(round.scheduled_time)).map((t) => `${day(t)} ${clock(t)}`);
+  const isCut = rounds.map((round) => round.steps.length >= 1000);
+  const row = ({label, members}, box) =>
+    h("tr", {key: box},
+      h("th", {scope: "row", title: label}, members.length === 1 && steps[members[0]].job_name ? h(JobLink, {name: label}) : label, members.length > 1 && h("span", {className: "tag"}, count(members.length, "step"))),
+      rounds.map((round, i) => h(Cell, {key: round.id, steps: cells[i][box], round, job: cells[i][box][0]?.job_id, isCut: isCut[i], now})),
+    );
+  return h(Fragment, null,
+    h("table", {className: "history"},
+      h("thead", null, h("tr", null, h("th", {scope: "col"}, `Total time, up to ${duration(longest)}`), rounds.map((round) => h(Column, {key: round.id, round, longest, isHere: round.id === here, now})))),
+      h("tbody", null, boxes.slice(0, isAll ? undefined : ROWS).map(row)),
+    ),
+    h("p", {className: "caption quiet"}, `${count(rounds.length, "round")}, ${first === last ? first : `from ${first} to ${last}`}. The newest is at the right.`, isCut.includes(true) && " The grid has the first 1,000 steps of each."),
+    boxes.length > ROWS && !isAll && h("p", {className: "further"}, h(Button, {onClick: () => setAll(true)}, "Show all steps")),
+  );
+}
+
+/** The rounds with a step of `job`. `here` is the id of the one that the view shows. */
+export function History({job, boxes, steps, here = "", now}) {
+  const [ref, width] = useWidth();
+  const limit = Math.min(ROUNDS_MAX, Math.max(1, Math.floor((width - NAMES) / COLUMN)));
+  const {data, error} = useApi(width ? `rounds?job=${job}&steps=true&limit=${limit}` : null, {topics: steps.length > MANY_STEPS ? [] : ["run"]});
+  const rounds = useMemo(() => data && data.rounds.slice(0, limit).reverse(), [data, limit]);
+  return h("section", {ref},
+    h("div", {className: "title"}, h("h2", null, "Rounds"), h("a", {href: `#/rounds?job=${steps.find((step) => step.job_id === job)?.job_name || job}`}, "All rounds")),
+    !rounds ? error && h(Waiting, {what: "the rounds", error}) : rounds.length === 0 ? h("p", {className: "quiet"}, "It has no round yet.") : h(Grid, {rounds, boxes, steps, here, now}),
+  );
+}

@@ -1,0 +1,62 @@
+// The dialog that resumes a round, with the daemon's preview of what will run.
+import {Fragment, h, useEffect, useState} from "../h.js";
+import {call, useApi} from "../api.js";
+import {count, some} from "../words.js";
+import {Field} from "../parts/form.js";
+import {Ask, explain, say, useRested} from "../parts/parts.js";
+import {nameOf} from "./steps.js";
+
+const ACTIONS = {mark_done: "Marked as done", run: "Runs again", follow: "Follows", keep: "Keeps its result"};
+const NAMED = 12;
+
+/** The answer to a dry run: {steps} or {error}; null before the first one. */
+function usePreview(path, body) {
+  const asked = useRested(JSON.stringify(body), 300);
+  const [preview, setPreview] = useState(null);
+  useEffect(() => {
+    const stop = new AbortController();
+    call("POST", `${path}?dry_run=true`, JSON.parse(asked), {signal: stop.signal}).then(({steps}) => setPreview({steps}), (error) => stop.signal.aborted || setPreview({error}));
+    return () => stop.abort();
+  }, [path, asked]);
+  return preview;
+}
+
+function Preview({steps}) {
+  const changed = steps.filter((step) => step.changed && ["run", "follow"].includes(step.action));
+  const names = (all) => some(all.map(nameOf), NAMED);
+  return h(Fragment, null,
+    h("dl", null,
+      Object.entries(ACTIONS).map(([action, words]) => {
+        const own = steps.filter((step) => step.action === action);
+        return own.length > 0 && h("div", {key: action}, h("dt", null, words), h("dd", null, action === "keep" && own.length > NAMED ? count(own.length, "step") : names(own)));
+      }),
+    ),
+    changed.length > 0 && h("p", {className: "notice"}, h("strong", null, `Changed since this round: ${names(changed)}.`), " Jobs run as they are now."),
+  );
+}
+
+/** `from`: a step to start from. `done`: a step to mark as done. Without both, all that failed runs again. */
+export function Resume({round, from = null, done = null, onClose}) {
+  const [outputs, setOutputs] = useState({});
+  const [comment, setComment] = useState("");
+  const declared = useApi(done && `jobs/${done.job_id}`, {topics: []}).data?.outputs || [];
+  const given = Object.fromEntries(Object.entries(outputs).filter(([, text]) => text !== ""));
+  const body = {...(from && {from: [from.job_id]}), ...(done && {mark_done: [{job: done.job_id, outputs: given}]})};
+  const path = `rounds/${round.id}/resume`;
+  const preview = usePreview(path, body);
+  const send = async () => {
+    await call("POST", path, {...body, ...(comment && {comment})});
+    say(done ? `${done.job_name} is marked as done, and the round goes on.` : "The round is resumed.");
+  };
+  const title = done ? `Mark ${done.job_name} as done?` : from ? `Resume from ${from.job_name}?` : "Resume this round?";
+  return h(Ask, {title, action: done ? "Mark it and resume" : "Resume it", isReady: Boolean(preview?.steps), onConfirm: send, onClose},
+    h("p", null, done && `${done.job_name} does not run, and counts as a success. `, "The round keeps its parameters, outputs and due time."),
+    (Array.isArray(declared) ? declared : Object.keys(declared)).map((name) =>
+      h(Field, {key: name, label: `Output ${name}`, help: "Without it, a step that uses it fails."}, (common) =>
+        h("textarea", {...common, rows: 1, onChange: (event) => setOutputs({...outputs, [name]: event.target.value})}),
+      ),
+    ),
+    h("div", {className: "plan", role: "status"}, preview?.error ? h("p", {className: "problem"}, `It cannot be resumed: ${explain(preview.error)}`) : preview && h(Preview, preview)),
+    h(Field, {label: "Comment for the audit log, if you like", value: comment, onChange: (event) => setComment(event.target.value)}),
+  );
+}

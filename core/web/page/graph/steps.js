@@ -1,0 +1,75 @@
+// Steps and rounds in words. Pure functions.
+import {duration, number, result} from "../words.js";
+import {commonName} from "./fold.js";
+
+/** The states that the page tells apart, the most urgent first: their mark and their word. */
+const STATES = {
+  failed: ["bad", "failed"],
+  approval: ["slow", "needs approval", "to approve"],
+  running: ["run", "running"],
+  cancelled: ["off", "cancelled"],
+  blocked: ["miss", "blocked"],
+  skipped: ["off", "skipped"],
+  waiting: ["open", "waiting"],
+  success: ["good", "succeeded"],
+  not_planned: ["off", "not planned"],
+  disabled: ["off", "disabled"],
+  never: ["open", "no run yet"],
+};
+const ORDER = Object.keys(STATES);
+
+export function stateOf({status, reason}) {
+  if (status === "pending") return reason === "approval" ? "approval" : "waiting";
+  if (status === "skipped" && reason === "parent") return "blocked";
+  return status === "timeout" || status === "lost" ? "failed" : STATES[status] ? status : "never";
+}
+
+export const markOf = (state) => STATES[state][0];
+export const urgency = (step) => ORDER.indexOf(stateOf(step));
+export const nameOf = (step) => step.job_name ?? "a hidden job";
+export const isOpen = ({status}) => status === "pending" || status === "running";
+
+/** The name of a box with these steps. */
+export const labelOf = (steps) => (steps.length === 1 ? nameOf(steps[0]) : commonName(steps.map(nameOf)) || "several jobs");
+
+/** How many steps have each state, the most urgent first. @returns {[string, number][]} */
+export function tally(steps) {
+  const counts = ORDER.map(() => 0);
+  for (const step of steps) counts[urgency(step)]++;
+  return ORDER.flatMap((state, i) => (counts[i] > 0 ? [/** @type {[string, number]} */ ([state, counts[i]])] : []));
+}
+
+/** "2 failed, 238 succeeded" */
+export const tallyWords = (counts) => counts.map(([state, n]) => `${number(n)} ${STATES[state].at(-1)}`).join(", ");
+
+/** How long a step or round took, or has taken so far; null if it has not started. */
+export const elapsed = (one, now) => (isOpen(one) && one.started_at ? Math.max(0, now - Date.parse(one.started_at)) : (one.duration_ms ?? null));
+
+/** The few words in a box: "41 s", "failed, 2.0 s", "blocked" */
+export function brief(step, now) {
+  const state = stateOf(step);
+  const ms = elapsed(step, now);
+  if (step.marked_done) return "marked as done";
+  if (ms === null || !["success", "failed", "running"].includes(state)) return STATES[state][1];
+  const time = ms < 100 ? `${ms} ms` : duration(ms);
+  return state === "success" ? time : `${STATES[state][1]}, ${time}`;
+}
+
+/** What became of a step, with the reason. */
+export function outcome(step, now) {
+  if (step.marked_done) return "marked as done";
+  if (step.status === "waiting") return "waits for the steps before it";
+  if (step.status === "not_planned") return "not planned in this round";
+  const {status, reason, started_at: started, duration_ms: ms, error} = step;
+  if (status === "failed" && error) return `failed: ${error}`;
+  const words = result({status, reason, started_at: started, duration_ms: ms, ...(error && {error})}, now);
+  return reason === "parent" ? words.replace("skipped", "blocked") : words;
+}
+
+/** "failed", "waits for approval", "is running" */
+export const roundWords = (round) =>
+  round.reason === "approval"
+    ? "waits for approval"
+    : {pending: "waits", running: "is running", success: "succeeded", failed: "failed"}[round.status] || `was ${round.status}`;
+
+export const roundMark = (round) => markOf(round.reason === "approval" ? "approval" : stateOf(round));

@@ -1,0 +1,69 @@
+// A run that waits for approval: what is asked, and the decision.
+import {Fragment, h, useState} from "../h.js";
+import {call, may, server, useApi} from "../api.js";
+import {capital, distance, when} from "../words.js";
+import {Action, Ask, say} from "./parts.js";
+import {Values} from "./values.js";
+
+const LISTED = 10; // in the overview
+
+/** Why the caller cannot decide; empty if the caller can. */
+function obstacle({role, others_only: isForOthers, requested_by: authors}) {
+  if (!may(role)) return `It needs the role ${role}.`;
+  return isForOthers && authors?.includes(server.caller?.name) ? "You started it, so another person must approve it." : "";
+}
+
+function Decide({run, verb, now, onClose}) {
+  const [comment, setComment] = useState("");
+  const isYes = verb === "approve";
+  const send = async () => {
+    await call("POST", `executions/${run.id}/${verb}`, comment ? {comment} : {});
+    say(`${run.job_name} is ${verb}d.`, {href: `#/runs/${run.id}`, text: "See the run"});
+  };
+  return h(Ask, {title: `${capital(verb)} ${run.job_name}?`, action: `${capital(verb)} it`, onConfirm: send, onClose},
+    h("p", null, `The run of ${when(Date.parse(run.scheduled_time), now)} ${isYes ? "starts" : "is cancelled, and the steps below it are blocked"}. The audit log records your decision.`),
+    h(Values, {title: "Parameters", of: run.params, level: "h3"}),
+    h("label", {className: "comment"}, "Comment, if you like", h("input", {value: comment, autoComplete: "off", onChange: (event) => setComment(event.target.value)})),
+  );
+}
+
+/** The request of a run, with the buttons for who may decide. `isNamed`: the view is not that of the run. */
+export function Approval({run, isNamed = false, now}) {
+  const [verb, setVerb] = useState("");
+  const {approval, job_name: name} = run;
+  if (approval?.state !== "waiting") return null;
+  const button = (one, more) => h(Action, {needs: approval.role, "aria-label": `${capital(one)} ${name}`, onClick: () => setVerb(one), ...more}, capital(one));
+  return h("div", {className: "notice title"},
+    h("p", null,
+      h("strong", null, isNamed ? h("a", {href: `#/runs/${run.id}`}, name) : "This run", " waits for approval. "),
+      approval.triggered_by ? `Started by ${approval.triggered_by}. ` : `Due ${when(Date.parse(run.scheduled_time), now)}. `,
+      approval.expires_at && `Without a decision it is refused ${distance(Date.parse(approval.expires_at), now)}. `,
+      obstacle(approval),
+    ),
+    h("div", {className: "actions"}, !obstacle(approval) && button("approve", {primary: true}), button("refuse")),
+    verb && h(Decide, {run, verb, now, onClose: () => setVerb("")}),
+  );
+}
+
+/** The same for the id of a run. */
+export function ApprovalOf({id, now}) {
+  const {data: run} = useApi(`executions/${id}`, {topics: ["run"], id});
+  return run && h(Approval, {run, isNamed: true, now});
+}
+
+/** The runs that wait, for the overview. */
+export function Approvals({now}) {
+  const page = useApi(`approvals?limit=${LISTED}`, {topics: ["run"]}).data;
+  return page && h(Fragment, null,
+    page.approvals.map((run) => h(Approval, {key: run.id, run, isNamed: true, now})),
+    page.next_cursor && h("p", {className: "further"}, h("a", {href: "#/runs?status=pending"}, "More runs wait")),
+  );
+}
+
+/** A decision as a fact of the run: its term and text. */
+export function decision({approval}, now) {
+  if (!approval || approval.state === "waiting") return null;
+  if (approval.state === "withdrawn") return ["Approval", "the run ended without a decision"];
+  const text = [approval.by && `by ${approval.by}`, approval.at && when(Date.parse(approval.at), now)].filter(Boolean).join(", ");
+  return [{approved: "Approved", refused: "Refused"}[approval.state] || "Not approved in time", text + (approval.comment ? `: ${approval.comment}` : "")];
+}

@@ -1,0 +1,104 @@
+// The editor's fields for pipelines: parameters, outputs, approval and calls.
+import {Fragment, h, useState} from "../h.js";
+import {outputLines, readDeclarations, readOutputs, writeDeclarations} from "../declarations.js";
+import {Choice, Field, Lines, Parsed, useWritten} from "./form.js";
+import {Button, Check} from "./parts.js";
+
+export const PIPELINE_FIELDS = ["params", "outputs", "skip_exit_codes", "approval", "calls"];
+const TYPES = ["text", "number", "boolean", "date", "json"];
+const ROLES = ["operator", "editor", "administrator"].map((role) => [role, role]);
+
+/** An object with one member changed; without it if it is empty. */
+function withMember(object, name, value) {
+  const {[name]: old, ...others} = object || {};
+  return value ? {...object, [name]: value} : others;
+}
+
+function Declaration({row, number, error, onChange, onRemove}) {
+  const field = (name, label, more) => h(Field, {label, value: row[name], onChange: (event) => onChange({...row, [name]: event.target.value}), ...more});
+  const hasRange = row.type === "number" || row.type === "date";
+  return h("fieldset", {className: "declaration"},
+    h("legend", null, `Parameter ${number}`),
+    h("div", {className: "row"},
+      field("name", "Its name", {required: true, placeholder: "region"}),
+      h(Field, {label: "Type"}, (common) => h("select", {...common, value: row.type, onChange: (event) => onChange({...row, type: event.target.value})}, TYPES.map((one) => h("option", {key: one}, one)))),
+      h(Lines, {label: "Default", value: row.default.split("\n"), onChange: (lines) => onChange({...row, default: lines.join("\n")})}),
+      row.type !== "boolean" && row.type !== "json" && h(Lines, {label: "Choices, one a line", value: row.choices, onChange: (choices) => onChange({...row, choices})}),
+      row.type === "text" && field("pattern", "Pattern", {placeholder: "[a-z]+"}),
+      hasRange && field("min", "At least"),
+      hasRange && field("max", "At most"),
+    ),
+    field("description", "What it means"),
+    error && h("p", {className: "problem"}, error),
+    h("p", {className: "further"}, h(Button, {onClick: onRemove, "aria-label": `Remove parameter ${number}`}, "Remove")),
+  );
+}
+
+function Declarations({params, errorOf, onChange}) {
+  const [{text: rows}, setWritten] = useWritten(params, readDeclarations);
+  const set = (next) => {
+    const made = writeDeclarations(next);
+    setWritten({text: next, of: JSON.stringify(made), wrong: ""});
+    onChange(made);
+  };
+  const isTwice = (row, i) => row.name && rows.findIndex((one) => one.name === row.name) < i;
+  return h(Fragment, null,
+    rows.map((row, i) =>
+      h(Declaration, {key: i, row, number: i + 1, error: isTwice(row, i) ? "Another parameter has this name, so this one is not saved." : row.name && errorOf(`params/${row.name}`),
+        onChange: (next) => set(rows.map((one) => (one === row ? next : one))), onRemove: () => set(rows.filter((one) => one !== row))}),
+    ),
+    h("div", {className: "field"},
+      h(Button, {onClick: () => set([...rows, ...readDeclarations({"": {type: "text"}})])}, "Add a parameter"),
+      !rows.some((row) => row.name && errorOf(`params/${row.name}`)) && errorOf("params")
+        ? h("p", {className: "problem"}, errorOf("params"))
+        : h("p", {className: "quiet"}, "An operator sets it at a trigger. Commands read $CHRONOS_PARAM_NAME; other options take ${param:name}."),
+    ),
+  );
+}
+
+function ApprovalFields({approval, error, onChange}) {
+  const own = approval === true ? {} : approval;
+  const set = (name, value) => onChange({role: "operator", ...withMember(own, name, value)});
+  return h("div", {className: "field"},
+    h(Check, {text: "Each run waits for approval", checked: Boolean(own), onChange: (isOn) => onChange(isOn ? {role: "operator"} : undefined)}),
+    own &&
+      h(Fragment, null,
+        h(Choice, {legend: "By the role", name: "approver", options: ROLES, chosen: own.role || "operator", onChange: (role) => set("role", role)}),
+        h(Field, {label: "Refuse it after", help: "Such as 4h. Empty: it waits without a limit.", value: own.timeout || "", onChange: (event) => set("timeout", event.target.value)}),
+        h(Check, {text: "The person who started the round cannot approve", checked: Boolean(own.others_only), onChange: (isOn) => set("others_only", isOn)}),
+      ),
+    error && h("p", {className: "problem"}, error),
+  );
+}
+
+function CallFields({calls, errorOf, onChange}) {
+  const set = (name, value) => {
+    const next = withMember(calls, name, value);
+    onChange(Object.keys(next).length > 0 ? next : undefined);
+  };
+  return h(Fragment, null,
+    h(Field, {label: "Rate of calls in each group", help: "Such as 10/s. Empty: no limit.", value: calls?.group_rate || "", error: errorOf("calls"), onChange: (event) => set("group_rate", event.target.value)}),
+    h(Field, {label: "Calls of one group at once", type: "number", min: 1, value: calls?.group_max_concurrent || "", onChange: (event) => set("group_max_concurrent", Number(event.target.value))}),
+  );
+}
+
+function readCodes([line = "", ...more]) {
+  const codes = [line, ...more].join(" ").split(/[\s,]+/).filter(Boolean);
+  if (!codes.every((code) => /^\d+$/.test(code))) throw new Error("Write numbers, such as 3, 4");
+  return codes.length > 0 ? codes.map(Number) : undefined;
+}
+
+export function PipelineFields({job, set, errorOf}) {
+  const [isUsed] = useState(PIPELINE_FIELDS.some((name) => job[name])); // at first: the part stays open when that changes
+  const own = (name) => ({error: errorOf(name), onChange: (next) => set(name, next)});
+  const help = {shell: "The command writes name=value lines to the file $CHRONOS_OUTPUTS.", http: "A name and a JSON pointer into the answer, such as id /data/id."}[job.executor] || "";
+  return h("details", {className: "field", open: isUsed || Boolean(errorOf(...PIPELINE_FIELDS)) || undefined},
+    h("summary", null, "Parameters, outputs, approval, calls"),
+    h(Declarations, {params: job.params, errorOf, onChange: (next) => set("params", next)}),
+    h(Parsed, {label: "Outputs, one a line", help: `${help} Jobs below use \${output:${job.name || "job"}.name}.`, value: job.outputs, toLines: outputLines, fromLines: readOutputs, ...own("outputs")}),
+    (job.executor === "shell" || job.skip_exit_codes) &&
+      h(Parsed, {label: "Exit codes that skip the steps below", help: "The run counts as a success.", value: job.skip_exit_codes, toLines: (codes) => [[].concat(codes || []).join(", ")], fromLines: readCodes, ...own("skip_exit_codes")}),
+    h(ApprovalFields, {approval: job.approval, ...own("approval")}),
+    h(CallFields, {calls: job.calls, errorOf, onChange: (next) => set("calls", next)}),
+  );
+}

@@ -1,0 +1,55 @@
+// The form of the values that a trigger, a backfill or a call takes. The daemon checks them.
+import {Fragment, h, useState} from "../h.js";
+import {useApi} from "../api.js";
+import {capital} from "../words.js";
+import {Field} from "./form.js";
+import {valueText} from "./values.js";
+
+const errorOf = (problem, pointer) => problem?.errors?.filter((one) => one.field === pointer).map((one) => one.message).join("; ") || undefined;
+
+function helpOf({type, description, pattern, min, max, job, default: preset}) {
+  const range = [min !== undefined && `from ${min}`, max !== undefined && `up to ${max}`].filter(Boolean).join(" ");
+  const rule = [{number: "a number", date: "a date such as 2026-12-31", json: "JSON"}[type], range, pattern && `matches ${pattern}`].filter(Boolean).join(", ");
+  const origin = job && `From ${job}. Empty: as in the round that this run repairs${preset === undefined ? "" : `, or else ${valueText(preset)}`}`;
+  return [description?.replace(/\.$/, ""), rule && capital(rule), origin].filter(Boolean).map((one) => `${one}.`).join(" ");
+}
+
+function Param({name, declared, text, error, onChange}) {
+  const choices = declared.choices?.map(valueText) || (declared.type === "boolean" && ["true", "false"]);
+  const required = !declared.job && declared.default === undefined;
+  const own = {required, value: text ?? "", onChange: (event) => onChange(event.target.value)};
+  return h(Field, {label: name, help: helpOf(declared), error}, (common) => {
+    if (choices) return h("select", {...common, ...own}, (declared.job || !choices.includes(text)) && h("option", {value: ""}), choices.map((one) => h("option", {key: one, value: one}, one)));
+    return ["text", "json"].includes(declared.type) ? h("textarea", {...common, ...own, rows: own.value.split("\n").length}) : h("input", {...common, ...own});
+  });
+}
+
+/**
+ * What the job takes, as fields and as members of a request. Values are sent as text, so that long numbers keep their digits.
+ * @param {string} job @param {any} problem the refusal of the last request
+ * @param {{first?: object, isWhole?: boolean}} [options] `first`: values in place of the defaults. `isWhole`: also inherited parameters, and outputs
+ * @returns {{fields: any, body: {params?: object, outputs?: object}, isReady: boolean}}
+ */
+export function useValues(job, problem, options = {}) {
+  const {first = {}, isWhole = true} = options;
+  const {data, error} = useApi(`jobs/${job}/params`, {topics: ["job"]});
+  const [typed, setTyped] = useState(new Map());
+  const type = (key) => (text) => setTyped(new Map(typed).set(key, text));
+  const before = new Map(Object.entries(first));
+  const params = Object.entries(data?.params || {}).filter(([, one]) => isWhole || !one.job).map(([name, declared]) => {
+    const preset = before.has(name) ? before.get(name) : declared.job ? undefined : declared.default;
+    return {name, declared, text: typed.get(name) ?? (preset === undefined ? undefined : valueText(preset))};
+  });
+  const outputs = (isWhole && data?.outputs) || [];
+  const given = params.filter(({declared, text}) => text || (text === "" && declared.type === "text" && !declared.job)).map(({name, text}) => [name, text]);
+  const givenOutputs = outputs.filter((name) => typed.get(name)).map((name) => [name, typed.get(name)]);
+  const fields = h(Fragment, null,
+    params.map((one) => h(Param, {key: one.name, ...one, error: errorOf(problem, `/params/${one.name}`), onChange: type(one.name)})),
+    outputs.map((name) =>
+      h(Field, {key: name, label: `Output ${name}`, help: "Empty: as in the round that this run repairs. Without such a round the run fails.", error: errorOf(problem, `/outputs/${name}`)}, (common) =>
+        h("textarea", {...common, rows: 1, value: typed.get(name) || "", onChange: (event) => type(name)(event.target.value)}),
+      ),
+    ),
+  );
+  return {fields, isReady: Boolean(data || error), body: {...(given.length > 0 && {params: Object.fromEntries(given)}), ...(givenOutputs.length > 0 && {outputs: Object.fromEntries(givenOutputs)})}};
+}

@@ -1,0 +1,13 @@
+// Parameters and outputs as people read them.
+import {h} from "../h.js";
+
+/** Text as it is, also with line ends; all else as JSON. */
+export const valueText = (one) => (typeof one === "string" ? one : JSON.stringify(one));
+
+/** Named values under a title; nothing if there are none. */
+export const Values = ({title, of = {}, level = "h2"}) =>
+  Object.keys(of).length > 0 &&
+  h("section", {className: "values"},
+    h(level, null, title),
+    h("dl", null, Object.entries(of).map(([name, one]) => h("div", {key: name}, h("dt", null, name), h("dd", null, one === "" ? h("span", {className: "quiet"}, "empty") : h("code", null, valueText(one)))))),
+  );

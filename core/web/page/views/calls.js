@@ -1,0 +1,101 @@
+// The calls of a job: those that wait, run or have failed; add, repeat and drop them.
+import {Fragment, h, useState} from "../h.js";
+import {call, useApi} from "../api.js";
+import {count, exactly, number, readTime, zoneName} from "../words.js";
+import {errorAt, Field} from "../parts/form.js";
+import {Filters, useFilter, usePages} from "../parts/pages.js";
+import {useValues} from "../parts/params.js";
+import {act, Action, Ask, Confirm, JobLink, Mark, say, Title, useRested, Waiting} from "../parts/parts.js";
+import {Table} from "../parts/table.js";
+import {valueText} from "../parts/values.js";
+
+const MARKS = {waiting: "open", running: "run", failed: "bad"};
+const FIELDS = [
+  ["status", "State", Object.keys(MARKS).map((one) => [one, one])],
+  ["group", "Group", "any"],
+  ["key", "Key", "any"],
+];
+const EVERY_MS = 5000; // no event tells of a new call
+
+function Add({job, now, onClose}) {
+  const [draft, setDraft] = useState({key: "", when: "", group: ""});
+  const [problem, setProblem] = useState(null);
+  const values = useValues(job.id, problem, {isWhole: false});
+  const field = (name, label, help) => h(Field, {label, help, value: draft[name], error: errorAt(problem, name), onChange: (event) => setDraft({...draft, [name]: event.target.value})});
+  const send = async () => {
+    const at = readTime(draft.when, now, true);
+    const time = at ? {at: new Date(at).toISOString()} : {delay: draft.when.trim() || "0s"};
+    const {keys} = await call("POST", `jobs/${job.id}/calls`, {...(draft.key && {key: draft.key}), ...time, ...(draft.group && {group: draft.group}), ...values.body}).catch((error) => {
+      setProblem(error);
+      throw error;
+    });
+    say(`The call ${keys[0]} is saved.`);
+  };
+  return h(Ask, {title: `Call ${job.name}`, action: "Add it", isReady: values.isReady, onConfirm: send, onClose},
+    field("key", "Its key", "The key of a waiting call changes that call. Empty: it gets a new one."),
+    field("when", "When", `A delay such as 72h, or a time such as tomorrow 9:00 (${zoneName()}). Empty: now.`),
+    field("group", "Its group", "Groups take turns."),
+    values.fields,
+  );
+}
+
+function toRow(one, {onRepeat, onRemove}, now) {
+  const words = one.error ? `${one.status}: ${one.error}` : one.status;
+  const params = Object.entries(one.params || {}).map(([name, value]) => `${name}=${valueText(value)}`).join(", ");
+  const button = (text, onClick) => h(Action, {"aria-label": `${text} ${one.key}`, onClick: () => onClick(one)}, text);
+  return {
+    key: `${one.status} ${one.key} ${one.execution_id}`,
+    cells: [
+      h(Fragment, null, one.key, one.group && h("span", {className: "quiet"}, one.group)),
+      exactly(Date.parse(one.at), now),
+      h(Fragment, null, h(Mark, {of: MARKS[one.status]}), one.execution_id ? h("a", {href: `#/runs/${one.execution_id}`}, words) : words),
+      params && h("code", {className: "clamp"}, params),
+      h("div", {className: "actions"}, one.status === "failed" && button("Repeat", onRepeat), one.status !== "running" && button(one.status === "failed" ? "Drop" : "Delete", onRemove)),
+    ],
+  };
+}
+
+/** The calls that the filter asks for. A key names one call, whatever its state. */
+function useCalls(path, {key, ...filter}, now) {
+  const asked = useRested(key, 300);
+  const one = useApi(asked ? `${path}/${encodeURIComponent(asked)}` : null, {topics: ["run"], everyMs: EVERY_MS});
+  const {pages, error, older} = usePages(path, filter, now, ["run"], {everyMs: EVERY_MS, further: "Show more"});
+  if (asked) return {calls: one.data ? [one.data] : one.error?.status === 404 ? [] : null, error: one.error, older: null};
+  return {calls: pages.length > 0 ? pages.flatMap((page) => page.calls) : null, error, older};
+}
+
+function List({job, query, now}) {
+  const {waiting = 0, running = 0, failed = 0} = job.call_counts || {};
+  const [filter, setFilter] = useFilter({status: failed > 0 ? "failed" : "waiting", group: "", key: ""}, query, `jobs/${job.name}/calls`);
+  const [asked, setAsked] = useState(null); // {isAdding}, or {title, text, action, work} of a confirmation
+  const path = `jobs/${job.id}/calls`;
+  const {calls, error, older} = useCalls(path, filter, now);
+  const change = (verb, which, done) => () => act("POST", `${path}/${verb}`, which, (answer) => say(`${count(answer.count, "call")} ${done}.`));
+  const all = filter.group ? {group: filter.group} : {};
+  const allWords = filter.group ? `all failed calls of ${filter.group}` : count(failed, "failed call");
+  const onRepeat = ({key}) => change("repeat", {keys: [key]}, "will run again")();
+  const onRemove = ({key, status}) =>
+    setAsked({title: `Remove the call ${key}?`, action: "Remove it", text: "It will not run.",
+      work: status === "failed" ? change("drop", {keys: [key]}, "dropped") : () => act("DELETE", `${path}/${encodeURIComponent(key)}`, undefined, () => say(`The call ${key} is deleted.`))});
+  const actions = h(Fragment, null,
+    h(Action, {primary: true, onClick: () => setAsked({isAdding: true})}, "Add a call"),
+    failed > 0 && h(Action, {onClick: () => setAsked({title: `Repeat ${allWords}?`, action: "Repeat them", text: "Each runs again, with its idempotency key.", work: change("repeat", all, "will run again")})}, "Repeat the failed"),
+    failed > 0 && h(Action, {onClick: () => setAsked({title: `Drop ${allWords}?`, action: "Drop them", text: "They will not run, and cannot be brought back.", work: change("drop", all, "dropped")})}, "Drop the failed"),
+  );
+  return h(Fragment, null,
+    h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), " / ", h(JobLink, {name: job.name})),
+    h(Title, {actions, lead: `${number(waiting)} waiting, ${number(running)} running, ${number(failed)} failed. Each call starts the job once, at its own time.`}, `Calls of ${job.name}`),
+    h(Filters, {filter, setFilter, fields: FIELDS, now}),
+    !calls ? h(Waiting, {what: "the calls", error})
+      : calls.length > 0 ? h(Table, {isPlain: true, columns: ["Key and group", "Due", "State", "Parameters", ""], rows: calls.map((one) => toRow(one, {onRepeat, onRemove}, now))})
+      : !older && h("p", {className: "quiet"}, "There is no such call. A call that has succeeded is among the runs."),
+    older,
+    asked?.isAdding && h(Add, {job, now, onClose: () => setAsked(null)}),
+    asked?.work && h(Confirm, {title: asked.title, action: asked.action, otherwise: "Not now", onConfirm: asked.work, onClose: () => setAsked(null)}, h("p", null, asked.text)),
+  );
+}
+
+export function Calls({name, query, now}) {
+  const {data: job, error} = useApi(`jobs/${name}`, {everyMs: EVERY_MS});
+  return job ? h(List, {job, query, now}) : h(Waiting, {what: `job ${name}`, error});
+}

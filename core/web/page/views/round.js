@@ -1,0 +1,155 @@
+// One round: its graph while it runs, one step in detail, where the time went, and the rounds before it.
+import {Fragment, h, useEffect, useMemo, useRef, useState} from "../h.js";
+import {useApi} from "../api.js";
+import {capital, clockSeconds, count, duration, exactly, number} from "../words.js";
+import {Graph, useBoxes} from "../graph/graph.js";
+import {History} from "../graph/history.js";
+import {StepLink, StepList} from "../graph/list.js";
+import {Resume} from "../graph/resume.js";
+import {elapsed, isOpen, markOf, nameOf, outcome, roundMark, roundWords, stateOf, tally, tallyWords} from "../graph/steps.js";
+import {ApprovalOf} from "../parts/approval.js";
+import {Choice} from "../parts/form.js";
+import {act, Action, Confirm, Facts, JobLink, joined, Mark, say, Title, Waiting} from "../parts/parts.js";
+import {Values} from "../parts/values.js";
+
+const NOTICES = 3; // steps that wait for approval
+const LINKED = 8; // parents of a step
+const TRIGGERS = {manual: "by hand", backfill: "by a backfill", replay: "as a replay", catchup: "late, after a missed time", call: "by a call"};
+const REPAIRABLE = ["failed", "cancelled", "blocked"];
+
+function facts(round, now) {
+  const ms = elapsed(round, now);
+  const started = round.triggered_by ? `by ${round.triggered_by}` : TRIGGERS[round.trigger];
+  return [
+    ["Due", exactly(Date.parse(round.scheduled_time), now)],
+    started && ["Started", started],
+    ms !== null && [isOpen(round) ? "Running for" : "Took", duration(ms)],
+    round.resumes > 0 && ["Resumed", count(round.resumes, "time")],
+  ];
+}
+
+function stepFacts(step, steps, now) {
+  const ms = elapsed(step, now);
+  const ends = {failed: " (if it fails)", any: " (after any end)"};
+  const parents = step.parents.slice(0, LINKED).map((i) => h(Fragment, null, h(StepLink, {step: steps[i]}), ends[{...step.conditions}[i]]));
+  const more = step.parents.length - parents.length + (step.other_parents || 0);
+  return [
+    step.started_at && ["Started", clockSeconds(Date.parse(step.started_at))],
+    ms !== null && [isOpen(step) ? "Running for" : "Took", duration(ms)],
+    step.attempts > 1 && ["Attempts", String(step.attempts)],
+    parents.length > 0 && ["After", h(Fragment, null, joined(parents), more > 0 && ` and ${number(more)} more`)],
+  ];
+}
+
+function Step({step, steps, mayResume, onResume, now}) {
+  const state = stateOf(step);
+  const hasEnded = !isOpen(step) && step.status !== "waiting" && step.status !== "not_planned";
+  return h(Fragment, null,
+    h("div", {className: "title"},
+      h("h2", null, h(Mark, {of: markOf(state)}), nameOf(step)),
+      step.job_name &&
+        h("div", {className: "actions"},
+          step.execution_id && h("a", {className: "button", href: `#/runs/${step.execution_id}`}, "See the run"),
+          h("a", {className: "button", href: `#/jobs/${step.job_name}`}, "See the job"),
+          mayResume && hasEnded && h(Action, {onClick: () => onResume({from: step})}, "Resume from here"),
+          mayResume && (state === "failed" || state === "cancelled") && h(Action, {onClick: () => onResume({done: step})}, "Mark as done"),
+        ),
+    ),
+    h("p", {className: state === "failed" ? "problem" : undefined}, capital(outcome(step, now))),
+    h(Facts, {of: stepFacts(step, steps, now)}),
+    h(Values, {title: "Outputs", of: step.outputs, level: "h3"}),
+  );
+}
+
+/** What the chosen box of a graph holds. It comes into view, and the focus stays in the graph. */
+export function Chosen({box, inner = null, children}) {
+  const ref = useRef(null);
+  useEffect(() => {
+    if (box) ref.current.firstChild.scrollIntoView({block: "nearest"});
+  }, [box?.label, inner]);
+  return h("div", {ref, className: "step", role: "region", "aria-label": "Chosen step", hidden: !box}, children);
+}
+
+/** All steps in time, or those that decided the total time: each of them waited for the one before. */
+function Times({steps, span, now}) {
+  const [which, setWhich] = useState("all");
+  const critical = useMemo(() => steps.filter((step) => step.is_critical), [steps]);
+  const isCritical = which === "critical" && critical.length > 0;
+  const working = critical.reduce((sum, step) => sum + elapsed(step, now), 0);
+  return h("section", null,
+    h("div", {className: "title times"},
+      h("h2", null, "Steps"),
+      critical.length > 0 && h(Choice, {legend: "Show", name: "steps", options: [["all", "All"], ["critical", "Those that decided the total time"]], chosen: which, onChange: setWhich}),
+    ),
+    isCritical && h("p", {className: "quiet"}, `${count(critical.length, "step")} ran for ${duration(working)} of the ${duration(span[1] - span[0])}. Faster steps elsewhere would not shorten the round.`),
+    h(StepList, {key: which, steps: isCritical ? critical : steps, isInOrder: isCritical, span, now}),
+  );
+}
+
+/** The first and the last time of the steps. A step that runs counts until `now`. */
+function useSpan(steps, now) {
+  const [first, last, isRunning] = useMemo(() => {
+    const started = steps.filter((step) => step.started_at);
+    const least = (all) => all.reduce((a, b) => Math.min(a, b), Infinity);
+    return [least(started.map((step) => Date.parse(step.started_at))), -least(started.map((step) => -Date.parse(step.completed_at || step.started_at))), started.some(isOpen)];
+  }, [steps]);
+  return [first, isRunning ? Math.max(now, last) : last];
+}
+
+function Cancel({round, onClose}) {
+  const cancel = () => act("POST", `rounds/${round.id}/cancel`, undefined, () => say("The round is cancelled. Steps that run were asked to end."));
+  return h(Confirm, {title: "Cancel this round?", action: "Cancel it", otherwise: "Let it run", onConfirm: cancel, onClose},
+    h("p", null, "Steps that run or wait are cancelled, and no further step starts, also none that follows any end. You can resume the round later."),
+  );
+}
+
+function Head({round, counts, onAsk}) {
+  const isBroken = counts.some(([state]) => REPAIRABLE.includes(state));
+  const actions = h(Fragment, null,
+    isBroken && !round.lost_parts && h(Action, {primary: true, onClick: () => onAsk({resume: {}})}, "Resume"),
+    isOpen(round) && h(Action, {onClick: () => onAsk({isCancel: true})}, "Cancel the round"),
+  );
+  return h(Fragment, null,
+    h("p", {className: "back"}, h("a", {href: "#/rounds"}, "Rounds"), round.job_name && h(Fragment, null, " / ", h(JobLink, {name: round.job_name}))),
+    h(Title, {actions, lead: h("span", {role: "status"}, `${count(round.steps.length, "step")}: ${tallyWords(counts)}.`)}, h(Mark, {of: roundMark(round)}), `The round of ${nameOf(round)} ${roundWords(round)}`),
+  );
+}
+
+function Whole({round, first, now}) {
+  const {steps} = round;
+  const boxes = useBoxes(steps);
+  const [job, setJob] = useState(first); // of a step in the chosen box, or the index of a hidden one: indexes change with the pipeline
+  const [asked, setAsked] = useState(null);
+  const counts = useMemo(() => tally(steps), [steps]);
+  const chosen = useMemo(() => boxes.findIndex(({members}) => members.some((i) => (steps[i].job_id ?? `${i}`) === job)), [boxes, job]);
+  const box = boxes[chosen];
+  const members = useMemo(() => box?.members.map((i) => steps[i]), [box, steps]);
+  const waiting = useMemo(() => steps.filter((step) => stateOf(step) === "approval" && step.execution_id).slice(0, NOTICES), [steps]);
+  const span = useSpan(steps, now);
+  const choose = (i) => setJob(i < 0 ? null : (steps[boxes[i].members[0]].job_id ?? `${boxes[i].members[0]}`));
+  const [inner, setInner] = useState(null); // the job of a step within a box of many
+  const step = members?.length === 1 ? members[0] : members?.find((one) => one.job_id && one.job_id === inner);
+  return h(Fragment, null,
+    h(Head, {round, counts, onAsk: setAsked}),
+    h(Facts, {of: facts(round, now)}),
+    round.lost_parts && h("p", {className: "notice"}, "Parts of this round are no longer stored, so it cannot be resumed."),
+    waiting.map(({execution_id: id}) => h(ApprovalOf, {key: id, id, now})),
+    h(Graph, {steps, boxes, chosen, onChoose: choose, now}),
+    h(Chosen, {box, inner},
+      step && h(Step, {step, steps, mayResume: !round.lost_parts, onResume: (resume) => setAsked({resume}), now}),
+      members?.length > 1 && h("div", {className: "members"}, h("h2", null, `${box.label}: ${tallyWords(tally(members))}`), h(StepList, {key: box.label, steps: members, span, onChoose: setInner, now})),
+    ),
+    h(Values, {title: "Parameters", of: round.params}),
+    h(Times, {steps, span, now}),
+    round.job_id && h(History, {job: round.job_id, boxes, steps, here: round.id, now}),
+    asked?.resume && h(Resume, {round, ...asked.resume, onClose: () => setAsked(null)}),
+    asked?.isCancel && h(Cancel, {round, onClose: () => setAsked(null)}),
+  );
+}
+
+export function RoundView({name: id, query, now}) {
+  const [isLarge, setLarge] = useState(false); // and has ended: the runs of other jobs are no reason to read it again
+  const {data: round, error} = useApi(`rounds/${id}`, {topics: isLarge ? [] : ["run"], everyMs: isLarge ? 10000 : undefined});
+  useEffect(() => setLarge(Boolean(round) && !isOpen(round) && round.steps.length > 1000), [round]);
+  return round ? h(Whole, {round, first: query.get("step"), now}) : h(Waiting, {what: "round with this id", error, list: "rounds"});
+}

@@ -1,0 +1,95 @@
+// The graph of a pipeline without a browser: folding, the stand-in for lodash, words, and declarations in the editor.
+import assert from "node:assert/strict";
+import {spawnSync} from "node:child_process";
+import {test} from "node:test";
+import {outputLines, readDeclarations, readOutputs, writeDeclarations} from "../../core/web/page/declarations.js";
+import {BOXES_MAX, commonName, fold, SPANS_MAX} from "../../core/web/page/graph/fold.js";
+import {brief, outcome, roundWords, tally, tallyWords} from "../../core/web/page/graph/steps.js";
+
+const range = (n, from = 0) => Array.from({length: n}, (_, i) => from + i);
+const stepsOf = (parents) => parents.map((one) => ({parents: one}));
+const sizes = (parents) => fold(stepsOf(parents)).map((box) => box.members.length);
+
+/** Each step has up to three parents among the `reach` steps before it. */
+function random(n, reach, seed) {
+  const next = (below) => (seed = (seed * 48271) % 2147483647) % below;
+  return range(n).map((i) => (i === 0 ? [] : [...new Set(range(1 + next(3)).map(() => i - 1 - next(Math.min(i, reach))))]));
+}
+
+test("parallel steps and branches share boxes", () => {
+  const fan = (n) => [[], ...range(n).map(() => [0]), range(n, 1)];
+  assert.equal(sizes(fan(12)).length, 14);
+  assert.deepEqual(sizes(fan(13)), [1, 13, 1]);
+  assert.deepEqual(sizes(fan(10000)), [1, 10000, 1]);
+  assert.deepEqual(sizes([[], ...range(50).map(() => [0]), ...range(50, 1).map((i) => [i]), range(50, 51)]), [1, 50, 50, 1]);
+  assert.deepEqual(sizes([[], ...range(50).map(() => [0]), range(20, 1), range(30, 21)]), [1, 20, 30, 1, 1], "steps with different joins stay apart");
+  const diamonds = range(200).flatMap((i) => [[0], [4 * i + 1], [4 * i + 1], [4 * i + 2, 4 * i + 3]]);
+  assert.deepEqual(sizes([[], ...diamonds]), [1, 200, 400, 200]);
+});
+
+test("each graph folds to within the limits, and keeps its steps and edges", () => {
+  const chain = (n) => range(n).map((i) => (i ? [i - 1] : []));
+  assert.equal(sizes(chain(BOXES_MAX)).length, BOXES_MAX);
+  for (const parents of [[[]], chain(BOXES_MAX + 1), chain(5000), [...chain(300), range(300)], random(300, 30, 1), random(2000, 1000, 2), random(1000, 8, 3)]) {
+    const boxes = fold(stepsOf(parents));
+    const boxOf = new Map(boxes.flatMap(({members}, box) => members.map((i) => [i, box])));
+    assert.equal(boxes.flatMap((box) => box.members).length, parents.length);
+    assert.equal(boxOf.size, parents.length);
+    assert.ok(boxes.length <= BOXES_MAX && boxes.flatMap((box) => box.parents).length <= SPANS_MAX);
+    assert.ok(boxes.every((box, i) => box.parents.every((parent) => parent < i)));
+    assert.ok(parents.every((own, i) => own.every((parent) => boxOf.get(parent) === boxOf.get(i) || boxes[boxOf.get(i)].parents.includes(boxOf.get(parent)))));
+  }
+});
+
+test("dagre places boxes with the stand-in as with lodash", () => {
+  const script = `
+    const dagre = require("dagre");
+    const place = (parents, rankdir) => {
+      const graph = new dagre.graphlib.Graph().setGraph({rankdir});
+      parents.forEach((own, i) => (graph.setNode(i, {width: 100, height: 50}), own.forEach((parent) => graph.setEdge(parent, i, {}))));
+      dagre.layout(graph);
+      return [graph.nodes().map((one) => graph.node(one)), graph.edges().map((one) => graph.edge(one))];
+    };
+    const all = () => JSON.parse(process.argv[2]).map((parents, i) => place(parents, i % 2 ? "LR" : "TB"));
+    const expected = all();
+    import(process.argv[1]).then(({lodash}) => {
+      for (const used of [require("dagre/lib/lodash"), require("graphlib/lib/lodash")]) for (const name of Object.keys(used)) used[name] = lodash[name];
+      require("assert").deepStrictEqual(all(), expected);
+    });`;
+  const graphs = JSON.stringify([[[]], [[], [], [0, 1]], random(12, 4, 1), random(25, 10, 2)]);
+  const NODE_PATH = "/usr/local/lib/chronos-web/node_modules:/usr/share/nodejs";
+  const {status, stderr} = spawnSync(process.execPath, ["-e", script, new URL("../../core/web/page/graph/lodash.js", import.meta.url).href, graphs], {env: {NODE_PATH}, encoding: "utf8"});
+  assert.equal(status, 0, stderr);
+});
+
+test("steps and rounds in words", () => {
+  const now = Date.parse("2026-12-24T10:00:00Z");
+  const steps = [
+    [{status: "success", duration_ms: 41000}, "41 s", "succeeded"],
+    [{status: "success", marked_done: true}, "marked as done", "marked as done"],
+    [{status: "timeout", duration_ms: 60000}, "failed, 1 min", "timed out after 1 min"],
+    [{status: "failed", duration_ms: 7, error: "the output file is missing"}, "failed, 7 ms", "failed: the output file is missing"],
+    [{status: "running", started_at: "2026-12-24T09:59:30Z"}, "running, 30 s", "running for 30 s"],
+    [{status: "pending", reason: "approval"}, "needs approval", "waits for approval"],
+    [{status: "skipped", reason: "parent", error: "load failed"}, "blocked", "blocked: load failed"],
+    [{status: "waiting"}, "waiting", "waits for the steps before it"],
+  ];
+  for (const [step, short, long] of steps) assert.deepEqual([brief(step, now), outcome(step, now)], [short, long]);
+  assert.equal(tallyWords(tally(steps.map(([step]) => step))), "2 failed, 1 to approve, 1 running, 1 blocked, 1 waiting, 2 succeeded");
+  assert.deepEqual([{status: "running", reason: "approval"}, {status: "cancelled"}].map(roundWords), ["waits for approval", "was cancelled"]);
+  assert.deepEqual([["load-010", "load-011"], ["a", "b"]].map(commonName), ["load-*", ""]);
+});
+
+test("declarations pass through the editor's fields unchanged", () => {
+  const params = {
+    region: {type: "text", choices: ["eu", "12"], pattern: "\\w+", default: "12", description: "Where"},
+    note: {type: "text", default: ""},
+    rows: {type: "number", choices: [0, 5], min: 0, max: 9, default: 0},
+    day: {type: "date", min: "2026-01-01"},
+    dry: {type: "boolean", default: false},
+    extra: {type: "json", default: {a: [1]}},
+  };
+  assert.deepEqual(writeDeclarations(readDeclarations(params)), params);
+  assert.equal(writeDeclarations(readDeclarations({"": {}})), undefined);
+  for (const outputs of [["file", "rows"], {id: "/data/a b", all: ""}, undefined]) assert.deepEqual(readOutputs(outputLines(outputs)), outputs);
+});
