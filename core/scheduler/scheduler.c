@@ -850,6 +850,17 @@ enum status scheduler_zone(struct scheduler *s, const char *name, const struct z
     return zone_table_get(s->zones, name, ret, err);
 }
 
+/* The timeouts of approvals are in the same heap. */
+static uint32_t count_backoff(const struct scheduler *s)
+{
+    uint32_t count = s->retries.count;
+    for (uint32_t i = 0; s->counts.reasons[REASON_APPROVAL] > 0 && i < s->retries.count; i++) {
+        const struct run *run = (const struct run *)((char *)s->retries.nodes[i] - offsetof(struct run, retry));
+        count -= run->phase == PHASE_APPROVAL;
+    }
+    return count;
+}
+
 void scheduler_stats_get(const struct scheduler *s, struct scheduler_stats *ret)
 {
     *ret = s->stats;
@@ -859,7 +870,7 @@ void scheduler_stats_get(const struct scheduler *s, struct scheduler_stats *ret)
         ret->jobs_enabled -= notifier->job->enabled;
     }
     ret->open_runs = s->runs.count;
-    ret->backoff = s->retries.count;
+    ret->backoff = count_backoff(s);
     ret->ready = s->waiting_runs + s->gated.count + s->paused.count;
     for (uint32_t i = 0; i < s->node_count; i++)
         ret->running += s->nodes[i].active;

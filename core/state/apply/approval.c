@@ -86,6 +86,21 @@ enum status approval_time_out(struct apply *a, struct open_run *run, struct job_
     return status ? status : save_marks(a, run->serial, marks);
 }
 
+enum status withdraw_waiting_runs(struct apply *a, uint64_t serial, struct job_marks *marks)
+{
+    const struct run_end end = plain_end(a, RUN_CANCELLED, REASON_USER);
+    uint32_t count = 0;
+    enum status status = list_open_runs(a, serial, &count);
+    for (uint32_t i = 0; i < count && !status; i++) {
+        const struct id execution = a->state->open_runs[i].execution;
+        struct open_run run;
+        status = need_open(a, &execution, &run);
+        if (!status && (run.phase == PHASE_APPROVAL || run.phase == PHASE_WAITING))
+            status = finish_run(a, &run, true, marks, &end);
+    }
+    return status;
+}
+
 /* --- APPROVE --- */
 
 static enum status decide(struct apply *a, const struct approve *command, struct open_run *run, struct job_marks *marks)

@@ -13,6 +13,9 @@ must_use enum status approval_end_wait(struct apply *a, const struct open_run *r
 bool approval_is_overdue(const struct apply *a, const struct open_run *run);
 /* Ends an overdue run, and saves the marks. */
 must_use enum status approval_time_out(struct apply *a, struct open_run *run, struct job_marks *marks);
+/* An edit has added `ping`: cancels the runs that wait for approval or for other runs, because a ping would start
+ * them. */
+must_use enum status withdraw_waiting_runs(struct apply *a, uint64_t serial, struct job_marks *marks);
 must_use enum status apply_approve(struct apply *a);
 
 /* overlap.c: gives an approved run its phase. It starts, or waits for other runs of its job; it is never skipped. The

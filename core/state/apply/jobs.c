@@ -2,6 +2,7 @@
  * decides the due times of the old version (`due`), so that an edit loses none. */
 #include <string.h>
 
+#include "state/apply/approval.h"
 #include "state/apply/copies/copies.h"
 #include "state/apply/rounds/rounds_internal.h"
 #include "state/rows/members.h"
@@ -390,9 +391,12 @@ static enum status apply_policy(struct apply *a, struct job *job, const struct j
 {
     bool drops_ping = job->spec.rules.ping_grace_ms > 0 && spec->rules.ping_grace_ms == 0 && job->marks.active > 0;
     bool requeues = spec->concurrency != job->spec.concurrency && job->marks.waiting > 0;
-    if (!a->is_tagged || (!drops_ping && !requeues))
+    bool withdraws = a->is_level_3 && spec->rules.ping_grace_ms > 0 && job->marks.waiting > 0;
+    if (!a->is_tagged || (!drops_ping && !requeues && !withdraws))
         return STATUS_OK;
     enum status status = drops_ping ? end_awaited_runs(a, spec->serial, &job->marks) : STATUS_OK;
+    if (!status && withdraws)
+        status = withdraw_waiting_runs(a, spec->serial, &job->marks);
     if (!status && requeues)
         status = requeue_runs(a, spec, &job->marks);
     return status ? status : save_marks(a, spec->serial, &job->marks);

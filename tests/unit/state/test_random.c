@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "state/approval.h"
 #include "state/check.h"
 #include "state/rows/members.h"
 #include "state/snapshot/snapshot.h"
@@ -15,6 +16,7 @@
 enum { JOBS = 6, NOTIFIER = JOBS - 1 /* its place among the jobs, from level 2 on */, NODES = 3, SLOTS_MAX = 4 };
 
 struct world {
+    bool has_approvals; /* at level 3; in half of the histories */
     struct fixture *f;
     struct random random;
     struct id jobs[JOBS];
@@ -119,6 +121,10 @@ static void choose_rules(struct world *w, uint32_t slot, struct job_spec *spec, 
     }
     spec->rules.disable_on_failure = chance(w, 20) ? 1 + below(w, 2) : 0;
     spec->rules.locks = texts_one(chance(w, 20) ? "disk" : "");
+    if (w->has_approvals && w->level > 2 && chance(w, 50)) {
+        spec->rules.approval_role = 2;
+        spec->rules.approval_timeout_ms = below(w, 2) * 20000;
+    }
     spec->rules.max_runs = chance(w, 10) ? 1 + below(w, 5) : 0;
     for (uint32_t i = 0; i < slot; i++) {
         if (!chance(w, 55) || !find_job(w, &w->jobs[i], &row))
@@ -476,9 +482,21 @@ static void gen_notice(struct world *w, struct buffer *out)
         note_encode(&(struct note){.kind = EVENT_SILENT, .serial = job.serial}, 1, out);
 }
 
+static void gen_decision(struct world *w, struct buffer *out)
+{
+    struct open_run run = {.execution = fixture_id(w->f)};
+    (void)any_open(w, &run);
+    if (chance(w, 20))
+        close_encode(&(struct close_attempt){run.execution, run.attempt, 0, REASON_APPROVAL_TIMEOUT}, 1, out);
+    else
+        approve_encode(&(struct approve){run.execution, chance(w, 80), "why"}, out);
+}
+
 static void generate_tagged(struct world *w, struct buffer *out)
 {
-    if (chance(w, 60) && count_rows(w->f, STATE_EVENTS) > 0)
+    if (w->has_approvals && w->level > 2 && chance(w, 10))
+        gen_decision(w, out);
+    else if (chance(w, 60) && count_rows(w->f, STATE_EVENTS) > 0)
         gen_answer(w, out);
     else if (chance(w, 5))
         gen_rewind(w, out);
@@ -597,6 +615,7 @@ static uint64_t number_from(const char *name, uint64_t otherwise)
 static void world_run(uint64_t seed, uint32_t steps, const char *backend)
 {
     struct world w = {.f = fixture_open(backend, 0), .level = 1, .capacity = steps};
+    w.has_approvals = seed % 4 == 1 || seed % 4 == 2;
     random_seed(&w.random, seed);
     w.commands = calloc(steps, sizeof *w.commands);
     w.results = calloc(steps, sizeof *w.results);

@@ -120,6 +120,21 @@ static void an_edit_releases_no_run_and_the_run_overlaps_none(void **state)
     assert_approval(f, &asked, "state", "withdrawn");
 }
 
+static void no_ping_ends_a_run_in_the_place_of_a_person(void **state)
+{
+    struct fixture *f = *state;
+    struct job_spec spec = asking("a");
+    struct id job;
+    const uint64_t serial = create_job(f, &spec, &job);
+    const struct id run = ask(f, serial), first = ask(f, serial), queued = ask(f, serial);
+    assert_int_equal(decide_as(f, "ann", &first, true), STATUS_OK);
+    assert_int_equal(decide_as(f, "ann", &queued, true), STATUS_OK);
+    spec.rules = (struct job_rules){.ping_grace_ms = HOUR_MS};
+    assert_int_equal(put_job(f, &spec, &job, 1, false, NULL).status, STATUS_OK);
+    assert_ended(f, &run, RUN_CANCELLED, "user");
+    assert_ended(f, &queued, RUN_CANCELLED, "user");
+}
+
 static void the_timeout_is_exact_and_counts_as_missed(void **state)
 {
     struct fixture *f = *state;
@@ -177,6 +192,7 @@ int main(void)
         TEST(no_node_gets_it_before_the_decision),
         TEST(approved_runs_take_turns_under_each_policy),
         TEST(an_edit_releases_no_run_and_the_run_overlaps_none),
+        TEST(no_ping_ends_a_run_in_the_place_of_a_person),
         TEST(the_timeout_is_exact_and_counts_as_missed),
         TEST(others_only_bars_an_unknown_caller),
         TEST(waiting_runs_have_a_limit),
