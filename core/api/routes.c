@@ -38,6 +38,7 @@ static const struct route *const tables[] = {
     upcoming_routes,
     explain_routes,
     version_routes,
+    job_params_routes,
     backfill_routes,
     schedule_routes,
     /* resources/ */

@@ -5,6 +5,7 @@
 
 #include "job/masks.h"
 #include "job/read_member.h"
+#include "job/references.h"
 #include "job/version.h"
 
 void version_deinit(struct version *version)
@@ -120,8 +121,10 @@ enum status version_write_newest(const struct plugin_registry *registry, enum pl
         status = job_version_get(view, job, newest.row.version - 1, &row, err);
     if (status == STATUS_OK && newest.row.version > 1)
         status = version_read(registry, reader, &row, &before, err);
+    const size_t begin = w->out->size;
     if (status == STATUS_OK || status == STATUS_NOT_FOUND)
         version_write(w, &before, &newest);
+    references_show_names(view, w->out, begin);
     version_deinit(&before);
     version_deinit(&newest);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;

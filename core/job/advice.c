@@ -31,6 +31,8 @@ static const struct {
     {"parent_job", MEANS("depends_on")},
     {"expires_at", MEANS("end_at")},
     {"mutex", MEANS("locks")},
+    {"parameters", MEANS("params")},
+    {"inputs", MEANS("params")},
 };
 
 static bool is_among(const char *word, const char *const *words)

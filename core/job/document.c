@@ -14,13 +14,17 @@
 #include "job/config_warnings.h"
 #include "job/fields.h"
 #include "job/hosts.h"
+#include "job/links.h"
 #include "job/ping.h"
+#include "job/pipeline.h"
+#include "job/references.h"
 #include "job/rules.h"
 #include "job/schedule.h"
 #include "job/short_forms.h"
 #include "job/tags.h"
 #include "job/values.h"
 #include "job/variables.h"
+#include "options/value_places.h"
 
 enum {
     SHORTHANDS_MAX = 64,
@@ -322,14 +326,39 @@ static bool adapt_texts(cJSON *job)
     return done;
 }
 
+/* `is_final` false: only replaces the names of jobs, as the stored config has them. */
+static void bind_references(struct parsing *p, const struct plugin_component *component, cJSON *config, bool is_final)
+{
+    struct buffer depends = {.data = NULL};
+    if (!value_references_exist(config) || !depends_peek(p->input, p->defaults, &depends))
+        return; /* rules_read reports the errors of depends_on */
+    const struct referrer job = {.defaults = p->defaults,
+                                 .document = p->input,
+                                 .depends = buffer_bytes(&depends),
+                                 .has_schedule = p->schedule != NULL && !schedule_is_manual(p->schedule),
+                                 .schema = component->schema,
+                                 .report = is_final ? report_config : NULL,
+                                 .arg = p,
+                                 .warnings = is_final ? &p->job->warnings : NULL,
+                                 .uses = is_final ? &p->job->values.uses : NULL};
+    p->no_memory |= !references_bind(&job, config);
+    p->job->spec.rules.value_uses = buffer_bytes(&p->job->values.uses);
+    buffer_deinit(&depends);
+}
+
 /* check_text refuses a config that is too large; then this skips the masks, because finding them would take long. */
 static void check_config(struct parsing *p, const struct plugin_component *component, cJSON *config)
 {
     struct error err;
     enum status status = STATUS_OK;
     p->no_memory |= !plugin_schema_adapt(component->schema, PLUGIN_SCOPE_JOB, config);
-    if (text_size(config) <= JOB_DOCUMENT_MAX)
+    const bool fits = text_size(config) <= JOB_DOCUMENT_MAX;
+    if (fits && p->stored != NULL)
+        bind_references(p, component, config, false);
+    if (fits)
         status = plugin_schema_unmask(component->schema, config, stored_config(p, component), &err);
+    if (fits && p->defaults->feature_level >= 3)
+        bind_references(p, component, config, true);
     if (status == STATUS_NO_MEMORY)
         p->no_memory = true;
     else if (status != STATUS_OK)
@@ -366,6 +395,8 @@ static void read_executor(struct parsing *p)
         json_member_string(&p->out, "executor", component->id);
         write_tree(p, "config", config);
         config_warn_references(config, job_has_hosts(p->input), &p->job->warnings);
+        if (field_get(&p->fields, "params") != NULL || field_get(&p->fields, "depends_on") != NULL)
+            references_warn_of_typos(config, &p->job->warnings);
         config_warn_url(config, &p->job->warnings);
         if (component->shorthand != NULL && strcmp(component->shorthand, "command") == 0) {
             config_warn_interpreter(config, &p->job->warnings);
@@ -592,6 +623,7 @@ static void parse(struct parsing *p)
     hosts_read_rollout(&p->fields, p->job, &p->out);
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     autonomous_read(&p->fields, p->stored, p->schedule, p->job, &p->out);
+    p->no_memory |= !pipeline_read(&p->fields, p->schedule, p->job, &p->out);
     json_object_end(&p->out);
     if (p->fields.errors->count == 0)
         rules_check_slots(&p->fields, p->stored, p->defaults, p->schedule, &p->job->spec);
@@ -681,6 +713,11 @@ void job_document_deinit(struct job_document *document)
         buffer_deinit(&document->hosts[i]);
     buffer_deinit(&document->variables);
     buffer_deinit(&document->depends);
+    buffer_deinit(&document->values.defaults);
+    buffer_deinit(&document->values.param_names);
+    buffer_deinit(&document->values.outputs);
+    buffer_deinit(&document->values.uses);
+    buffer_deinit(&document->values.exit_codes);
     free(document->node_tags);
     document->node_tags = NULL;
 }

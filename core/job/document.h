@@ -32,6 +32,9 @@ struct job_document {
     struct buffer hosts[JOB_HOST_LISTS]; /* texts: `hosts`, `tags` and `for` of a placement on hosts */
     struct buffer variables;             /* texts: the variables that the config names */
     struct buffer depends;               /* jobs that it depends on: COMMAND_FIELD_DEPENDS; not in `text` */
+    struct {
+        struct buffer defaults, param_names, outputs, uses, exit_codes;
+    } values; /* for the members of the rules (job/pipeline.h) */
     char (*node_tags)[NODE_TAG_TEXT_SIZE];
     const struct plugin_component *executor; /* NULL: the job reports by ping */
     struct plugin_params params; /* the config for the executor's own check; secret references are unresolved */

@@ -174,6 +174,25 @@ const struct job_field job_fields[] = {
     {.name = "ping", OWN("map"), .level = 2,
      .help = "The work runs elsewhere and reports to `ping_url`. Such a job has no executor, placement, locks or "
              "retries."},
+    {.name = "params", OWN("map"), .level = 3,
+     FLAG("param", "NAME[=DEFAULT]", "declare a parameter of type text; NAME- removes it; repeatable"),
+     .flag.is_repeatable = true,
+     .help = "[Parameters](parameters.md) that a trigger or call can set: at most 64."},
+    {.name = "outputs", OWN("list of names, or map"), .level = 3,
+     FLAG("outputs", "NAME[=POINTER]", "declare an output for the jobs after this one; repeatable"),
+     .flag.is_repeatable = true,
+     .help = "[Outputs](parameters.md#outputs) that a run passes to the jobs after it: at most 64."},
+    {.name = "skip_exit_codes", OWN("list of numbers"), .level = 3,
+     FLAG("skip-exit-code", "N", "exit code that is a success, and skips the jobs after this one; repeatable"),
+     .flag.is_repeatable = true,
+     .help = "With one of these exit codes the run succeeds, and the jobs after it are skipped as planned."},
+    {.name = "approval", OWN("`true` or map"), .level = 3,
+     FLAG("approval", NULL, "each run waits until a person approves it; =false ends that"),
+     .help = "Each run waits until a person approves it."},
+    {.name = "calls", OWN("map"), .level = 3,
+     .help = "Limits for each group of calls."},
+    {.name = "changing", OWN("list of names"), .level = 3, .is_transient = true,
+     .help = "Not stored: jobs that [change together](parameters.md#changing-a-name) with this one."},
 
     {.parent = "/retry_policy", .name = "max_attempts", NUMBER(1, ATTEMPTS_MAX), AT(retry.max_attempts),
      .standard = "scheduler.default_retry_policy.max_attempts",
@@ -219,6 +238,24 @@ const struct job_field job_fields[] = {
     {.parent = "/ping", .name = "grace", DURATION(SECONDS, 7 * DAYS), .standard = "5m",
      FLAG("ping", "GRACE", "the job runs elsewhere and reports by HTTP, at most this late"),
      .help = "How late a ping may be. After that, the run fails with the reason `no_ping`."},
+
+    {.parent = "/approval", .name = "role", CHOICE(WORDS("operator", "editor", "administrator")), .standard = "operator",
+     FLAG("approval-role", "ROLE", "weakest role that may approve: operator (default), editor or administrator"),
+     .help = "The weakest role that may approve or refuse."},
+    {.parent = "/approval", .name = "timeout", DURATION(SECONDS, 365 * DAYS), AT(rules.approval_timeout_ms),
+     FLAG("approval-timeout", "DURATION", "refuse a run that nobody approves within this time"),
+     .help = "A run that nobody approves within this time is refused. Default: no limit."},
+    {.parent = "/approval", .name = "others_only", OWN("true or false"), .standard = "false",
+     FLAG("approval-others-only", NULL, "the person who triggered the round cannot approve"),
+     .help = "`true`: the person who triggered the round cannot approve."},
+
+    {.parent = "/calls", .name = "group_rate", OWN("rate"),
+     FLAG("group-rate", "N/PERIOD", "calls that each group may start, such as 10/s; '': no limit"),
+     .help = "Calls that each group may start, such as `10/s`, `100/m` or `5/10m`. Default: no limit."},
+    {.parent = "/calls", .name = "group_max_concurrent", NUMBER(1, JOB_CONCURRENT_MAX),
+     AT(rules.calls_group_max_concurrent),
+     FLAG("group-max-concurrent", "N", "calls of each group that run at the same time; '': no limit"),
+     .help = "Calls of each group that run at the same time. Default: no limit."},
 
     {.name = "id", ANSWER, .help = "Begins with `job_`. It never changes, and no other job gets it."},
     {.name = "version", ANSWER, .help = "Starts at 1 and grows by 1 with each change."},
@@ -296,9 +333,11 @@ static void collect_names(void)
 {
     for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++) {
         if (field->parent != NULL) {
-            add_name(job_field_is_in(field, "/ping")      ? JOB_NAMES_PING
-                     : job_field_is_in(field, "/rollout") ? JOB_NAMES_ROLLOUT
-                                                          : JOB_NAMES_RETRY,
+            add_name(job_field_is_in(field, "/ping")       ? JOB_NAMES_PING
+                     : job_field_is_in(field, "/rollout")  ? JOB_NAMES_ROLLOUT
+                     : job_field_is_in(field, "/approval") ? JOB_NAMES_APPROVAL
+                     : job_field_is_in(field, "/calls")    ? JOB_NAMES_CALLS
+                                                           : JOB_NAMES_RETRY,
                      field->name);
             continue;
         }

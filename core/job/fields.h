@@ -31,7 +31,7 @@ struct job_flag {
 };
 
 struct job_field {
-    const char *parent; /* "/retry_policy", "/ping" or "/rollout"; NULL: a field of the job itself */
+    const char *parent; /* such as "/retry_policy"; NULL: a field of the job itself */
     const char *name;
     const char *alias;    /* an older name in `?fields=` */
     const char *standard; /* the default: a value, or the configuration key that has it; NULL: none */
@@ -52,7 +52,7 @@ struct job_field {
 
     bool is_simple;      /* the loops over the table read and write it; otherwise its parser calls read_member.h */
     size_t offset, size; /* of its member in struct job_spec; size 0: only the document has it */
-    bool is_transient;   /* only the answer to a change has it, so `?fields=` does not know it */
+    bool is_transient;   /* only a change or its answer has it, so `?fields=` does not know it */
 
     struct job_flag flag;
     /* With a label, the editor of the web page shows the field under "More". */
@@ -73,6 +73,8 @@ enum job_name_list {
     JOB_NAMES_RETRY,
     JOB_NAMES_PING,
     JOB_NAMES_ROLLOUT,
+    JOB_NAMES_APPROVAL,
+    JOB_NAMES_CALLS,
     JOB_NAMES_COUNT
 };
 /* A static NULL-terminated list. */

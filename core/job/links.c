@@ -541,3 +541,17 @@ void depends_read(const struct fields *document, const struct job_defaults *defa
     if (any != 0)
         json_member_string(out, "depends_match", job_field_word("depends_match", any));
 }
+
+bool depends_peek(const cJSON *document, const struct job_defaults *defaults, struct buffer *ret)
+{
+    struct field_errors errors = {.count = 0};
+    struct job_document job = {.executor = NULL};
+    struct json_writer ignored = json_writer_on(&job.text); /* its buffer takes nothing */
+    json_object_begin(&ignored);
+    depends_read(&(struct fields){document, "", &errors}, defaults, &job, &ignored);
+    if (errors.count == 0)
+        *ret = job.depends;
+    else
+        buffer_deinit(&job.depends);
+    return errors.count == 0;
+}

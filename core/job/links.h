@@ -34,6 +34,9 @@ must_use enum status list_links(struct state_view *view, enum link_kind kind, ui
 void depends_read(const struct fields *document, const struct job_defaults *defaults, struct job_document *job,
                   struct json_writer *out);
 
+/* The same list, for checks that come earlier. True: free *ret. False: depends_read will report an error. */
+bool depends_peek(const cJSON *document, const struct job_defaults *defaults, struct buffer *ret);
+
 /* A list beyond DEPENDS_INLINE_MAX. depends_read copies it, sets `is_wanted` and reports an error. Its caller runs
  * long_depends_read on the thread pool, and parses the document again. Starts zeroed. */
 struct long_depends {

@@ -49,8 +49,8 @@ static bool is_given(const cJSON *patch, const char *key)
 /* A job has either an executor or `ping`, and the newer one wins. */
 static void drop_other_kind(const struct plugin_registry *registry, cJSON *base, const cJSON *patch)
 {
-    static const char *const of_executors[] = {"executor",   "config", "placement",   "rollout",
-                                               "autonomous", "locks",  "retry_policy"};
+    static const char *const of_executors[] = {"executor",   "config", "placement",    "rollout",
+                                               "autonomous", "locks",  "retry_policy", "skip_exit_codes"};
     const cJSON *member;
     bool names_executor = is_given(patch, "executor");
     if (is_given(patch, "ping"))
@@ -78,6 +78,13 @@ static bool add_depends(cJSON *base, const cJSON *depends)
 {
     cJSON *list = depends != NULL ? cJSON_Duplicate(depends, true) : NULL;
     return depends == NULL || (list != NULL && cJSON_AddItemToObject(base, "depends_on", list));
+}
+
+/* `approval: true` asks for approval, and must not weaken the rules that the job has. */
+static void keep_approval(const cJSON *base, cJSON *patch)
+{
+    if (cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(patch, "approval")) && is_given(base, "approval"))
+        cJSON_DeleteItemFromObjectCaseSensitive(patch, "approval");
 }
 
 /* If a new schedule comes without day_match, warn as for a new job: the stored day_match may be the default. */
@@ -119,6 +126,7 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
     drop_host_fields(base, patch);
     ping_drop_replaced(base, patch);
     drop_default_day_match(base, patch);
+    keep_approval(base, patch);
     cJSON *input = config_merge(base, patch);
     cJSON_Delete(base);
     return input;

@@ -7,6 +7,7 @@
 #include "history/host_runs.h"
 #include "job/links.h"
 #include "job/masks.h"
+#include "state/rows/values.h"
 
 /* Writes the id into `id`. */
 static struct audit_target target_of(const struct job_change *change, char id[ID_TEXT_SIZE])
@@ -140,12 +141,32 @@ struct audit_entry job_audit_switch(const struct job_change *change, bool was_en
     return entry;
 }
 
+/* An object with the values that the client gives. NULL: out of memory. */
+static cJSON *values_of_run(const struct run_request *request)
+{
+    struct buffer text;
+    if (request->params.size + request->outputs.size == 0)
+        return cJSON_CreateObject();
+    buffer_init(&text, API_ANSWER_MAX);
+    struct json_writer w = json_writer_on(&text);
+    json_object_begin(&w);
+    values_write(&w, "params", request->params);
+    values_write(&w, "outputs", request->outputs);
+    json_object_end(&w);
+    struct error ignored;
+    cJSON *json = NULL;
+    if (text.failed != STATUS_OK || json_parse(text.data, text.size, &json, &ignored) != STATUS_OK)
+        json = NULL;
+    buffer_deinit(&text);
+    return json;
+}
+
 /* The overrides with their secrets masked, which takes the name of the executor. */
 static struct audit_side side_of_run(const struct api *api, const struct run_request *request)
 {
     char old_run[ID_TEXT_SIZE];
     struct error ignored; /* a lack of memory */
-    cJSON *json = cJSON_CreateObject(), *config = NULL;
+    cJSON *json = values_of_run(request), *config = NULL;
     if (request->overrides.size > 0 &&
         json_parse(request->overrides.data, request->overrides.size, &config, &ignored) == STATUS_OK) {
         (void)cJSON_AddStringToObject(json, "executor", request->executor); /* without it every text is masked */

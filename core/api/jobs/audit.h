@@ -30,8 +30,9 @@ struct audit_entry job_audit_switch(const struct job_change *change, bool was_en
 /* What a client asks of a new run. */
 struct run_request {
     const char *executor;
-    struct bytes overrides;     /* size 0: none */
-    const struct id *replay_of; /* NULL: it is no replay */
+    struct bytes overrides;       /* size 0: none */
+    struct bytes params, outputs; /* lists of values that it gives */
+    const struct id *replay_of;   /* NULL: it is no replay */
     bool force, no_dependents;
 };
 struct audit_entry job_audit_run(const struct job_change *change, const struct id *execution,

@@ -18,13 +18,15 @@
 #include "base/scalar.h"
 #include "history/timetable.h"
 #include "job/field_errors.h"
+#include "job/given.h"
 #include "job/read_member.h"
+#include "state/rows/values.h"
 
 #define BACKFILL_ID_PREFIX "backfill_"
 
 enum {
-    COUNTED_MAX = 1000000, /* slots that a refusal counts */
-    BACKFILL_ROW_MAX = 64 * 1024,
+    COUNTED_MAX = 1000000,                              /* slots that a refusal counts */
+    BACKFILL_ROW_MAX = 1024 + 6 * RUN_PARAMS_BYTES_MAX, /* as JSON, with escapes */
     SERIAL_SIZE = 8,
 };
 
@@ -40,7 +42,9 @@ struct filling {
     bool is_preview, is_proposed;
     struct idempotency key;
     bool has_key;
+    cJSON *body; /* if it has "params" */
     /* written on the thread pool: */
+    struct given_values given;
     struct id job_id, id;
     int64_t total, left;          /* slots of the schedule; those that get a run */
     struct buffer left_out, text; /* text: the answer to a preview */
@@ -49,6 +53,8 @@ struct filling {
 static void filling_free(void *data)
 {
     struct filling *filling = data;
+    cJSON_Delete(filling->body);
+    given_deinit(&filling->given);
     buffer_deinit(&filling->left_out);
     buffer_deinit(&filling->text);
     free(filling);
@@ -82,7 +88,7 @@ static int64_t read_parallel(const struct fields *fields)
 
 static void read_fields(const cJSON *body, int64_t now_ms, struct filling *ret, struct field_errors *errors)
 {
-    static const char *const known[] = {"from", "to", "parallel", "include_done", "dependents", NULL};
+    static const char *const known[] = {"from", "to", "parallel", "include_done", "dependents", "params", NULL};
     static const char *const none[] = {NULL};
     const struct fields fields = {.object = body, .prefix = "", .errors = errors};
     fields_check_known(&fields, known, none);
@@ -263,6 +269,17 @@ static enum status list_slots(struct filling *filling, struct state_view *view, 
     return status;
 }
 
+static enum status read_params(struct filling *filling, struct state_view *view, const struct id *job,
+                               struct error *err)
+{
+    struct job_row row;
+    given_init(&filling->given);
+    const enum status status = state_get_job(view, job, &row, err);
+    return status == STATUS_OK
+               ? given_read(view, row.serial, &filling->scope, filling->body, false, &filling->given, err)
+               : status;
+}
+
 static enum status look(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct filling *filling = data;
@@ -270,6 +287,8 @@ static enum status look(void *data, struct state_view *view, struct buffer *out,
     (void)out;
     enum status status =
         scope_lookup(view, (struct bytes){filling->job, strlen(filling->job)}, &filling->scope, &job, err);
+    if (status == STATUS_OK && filling->body != NULL)
+        status = read_params(filling, view, &job, err);
     if (status != STATUS_OK)
         return status;
     return filling->is_preview ? list_slots(filling, view, err) : find_slots(filling, view, NULL, err);
@@ -310,6 +329,7 @@ static void write_backfill(struct json_writer *w, const struct id *id, const str
     json_member_int(w, "active", row->active);
     json_member_int(w, "ended", row->ended);
     json_member_int(w, "failed", row->failed);
+    values_write(w, "params", row->params);
     if (row->stopped_ms != 0)
         write_stop(w, row);
     json_object_end(w);
@@ -325,6 +345,7 @@ static struct backfill_row row_of(const struct filling *filling)
                                  .no_dependents = filling->no_dependents,
                                  .with_done = filling->with_done && filling->is_on_hosts,
                                  .most_active = filling->most_active,
+                                 .params = buffer_bytes(&filling->given.params),
                                  .left_out = buffer_bytes(&filling->left_out)};
 }
 
@@ -388,6 +409,7 @@ static struct audit_entry describe(const struct operation *operation, const char
         json_member_time(&w, "to", row->to_ms);
         json_member_int(&w, "parallel", row->parallel);
         json_member_int(&w, "total", row->total - count_left_out(row->left_out));
+        values_write(&w, "params", row->params);
         json_object_end(&w);
         after = audit_side_of_text(buffer_bytes(&text), (struct bytes){NULL, 0});
         buffer_deinit(&text);
@@ -464,7 +486,10 @@ static enum status read_request(struct api *api, const struct http_request *requ
         status = error_set(err, STATUS_MALFORMED, "the body must be a JSON object");
     if (status == STATUS_OK)
         read_fields(body, cluster_wall_ms(api->config.cluster), ret, errors);
-    cJSON_Delete(body);
+    if (cJSON_GetObjectItemCaseSensitive(body, "params") != NULL)
+        ret->body = body;
+    else
+        cJSON_Delete(body);
     if (status == STATUS_OK && errors->count > 0)
         status = error_set(err, STATUS_INVALID, "%s", "");
     if (status == STATUS_OK && cluster_feature_level(api->config.cluster) < COMMAND_FORMAT_TAGGED)

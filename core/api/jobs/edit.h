@@ -10,6 +10,7 @@
 #include "api/request/operation.h"
 #include "index/team_census.h"
 #include "job/field_errors.h"
+#include "job/given.h"
 #include "job/links.h"
 #include "job/warnings.h"
 
@@ -53,10 +54,11 @@ struct edit {
     bool only_failed_hosts; /* of a replay */
     bool has_link;          /* the request is a span of a trace */
     uint8_t link[RUN_LINK_SIZE];
-    uint32_t old_version;    /* of a rollback */
-    struct id old_run;       /* of a replay */
-    struct buffer overrides; /* of a trigger; empty if there are none */
-    bool has_key;            /* the request has an idempotency key */
+    uint32_t old_version;      /* of a rollback */
+    struct id old_run;         /* of a replay */
+    struct buffer overrides;   /* of a trigger; empty if there are none */
+    struct given_values given; /* of a trigger */
+    bool has_key;              /* the request has an idempotency key */
     struct idempotency key;
     bool is_replay;     /* an earlier request with this key made the change; `job` or `execution` is its result */
     int http_status;    /* status if the change succeeds; for a replay, that of the first answer */

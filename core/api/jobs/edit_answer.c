@@ -14,6 +14,7 @@
 #include "history/run_json.h"
 #include "job/links.h"
 #include "job/masks.h"
+#include "job/references.h"
 
 static_assert(EDIT_HEADERS_SIZE >= ETAG_HEADER_SIZE + sizeof "Location: /api/v1/jobs/\r\n" + ID_TEXT_SIZE +
                                        sizeof "Idempotency-Replayed: true\r\n",
@@ -216,6 +217,19 @@ static bool add_depends(cJSON *json, const struct edit *edit)
     return list != NULL && cJSON_AddItemToObject(json, "depends_on", list);
 }
 
+static bool show_names(const struct edit *edit, struct buffer *body)
+{
+    struct state_view view;
+    struct error ignored;
+    if (edit->depends.size == 0 && edit->kind != EDIT_REPLAY)
+        return true;
+    if (state_view_begin(cluster_state(edit->api->config.cluster), &view, &ignored) != STATUS_OK)
+        return false;
+    references_show_names(&view, body, 0);
+    state_view_end(&view);
+    return true;
+}
+
 /* Writes the document with secrets masked. If nothing would change, adds the job's ETag, because the client sees only
  * masks and cannot compare. That answer has no warnings: chronosctl 0.1.0 compares its members with those of the
  * job. */
@@ -240,6 +254,7 @@ bool edit_write_preview(const struct edit *edit, const struct edit_next *next, s
              add_disabled_reason(json, edit, next) && add_depends(json, edit) && add_ping_url(json, edit)));
     if (done) {
         json_print(body, json);
+        done = show_names(edit, body);
         if (headers[0] == '\0' && !job_warnings_empty(&edit->warnings))
             job_warnings_append(&edit->warnings, body);
     }

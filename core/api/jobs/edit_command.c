@@ -30,8 +30,11 @@
 #include "job/overrides.h"
 #include "job/patch.h"
 #include "job/ping.h"
+#include "job/reference_users.h"
+#include "job/references.h"
 #include "job/variables.h"
 #include "job/version.h"
+#include "options/value_places.h"
 #include "state/level.h"
 #include "state/rows/members.h"
 
@@ -403,10 +406,6 @@ static void propose(const struct edit *edit, struct buffer *command, struct edit
     bool has_fields = cluster_feature_level(edit->api->config.cluster) >= 2;
     if (edit->is_shown && has_fields) /* otherwise there is no audit log */
         command_add_field(command, COMMAND_FIELD_SHOWN, (struct bytes){"", 0});
-    if (edit->no_dependents && has_fields) /* there are none before */
-        command_add_field(command, COMMAND_FIELD_NO_DEPENDENTS, (struct bytes){"", 0});
-    if (edit->has_link && has_fields)
-        command_add_field(command, COMMAND_FIELD_LINK, (struct bytes){edit->link, sizeof edit->link});
     enum status failed = command->failed != STATUS_OK ? command->failed : edit->written.document.failed;
     if (failed == STATUS_OK)
         failed = edit->depends.failed;
@@ -437,8 +436,10 @@ static bool is_too_early(const struct edit *edit, const struct job_spec *spec)
 {
     bool needs_level = job_rules_are_used(&spec->rules) || spec->concurrency >= CONCURRENCY_QUEUE;
     uint32_t level = cluster_feature_level(edit->api->config.cluster);
-    bool needs_level_3 = spec->rules.hosts.size > 0 || spec->rules.ping_grace_ms > 0 ||
-                         spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS;
+    bool needs_level_3 =
+        spec->rules.hosts.size > 0 || spec->rules.ping_grace_ms > 0 ||
+        spec->rules.param_names.size + spec->rules.outputs.size + spec->rules.skip_exit_codes.size > 0 ||
+        spec->rules.approval_role != 0 || spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS;
     return (needs_level && level < 2) ||
            (needs_level_3 && level < 3 && cluster_feature_level_agreed(edit->api->config.cluster) >= 3);
 }
@@ -542,6 +543,15 @@ static bool keep_present(cJSON *input, const struct patched_job *present)
            cJSON_AddItemToObject(input, "depends_on", cJSON_Duplicate(present->depends, true));
 }
 
+static bool check_users(const struct edit *edit, const struct job_current *present, const cJSON *input,
+                        const struct job_document *job, struct edit_next *next)
+{
+    const struct job_defaults defaults = defaults_of(edit);
+    return reference_users_check(&defaults, &present->spec, buffer_bytes(&present->depends), input, job,
+                                 &next->refusal.errors) ||
+           refuse_document(edit, false, STATUS_INVALID, next);
+}
+
 static void build_put(struct edit *edit, struct edit_next *next)
 {
     const struct plugin_registry *registry = edit->api->config.registry;
@@ -563,7 +573,8 @@ static void build_put(struct edit *edit, struct edit_next *next)
             job_patch_warn(registry, &patched, edit->body, input, &edit->warnings);
         else if (field_get(&(struct fields){.object = input}, "enabled") == NULL)
             job_finished_keep(&present, moves_slots(&present.spec, &job.spec), &job, &edit->warnings);
-        bool agreed = check_rights(edit, &job, present.document, next) && check_team(edit, &present, &job, next) &&
+        bool agreed = check_rights(edit, &job, present.document, next) &&
+                      check_users(edit, &present, input, &job, next) && check_team(edit, &present, &job, next) &&
                       ask_executor(edit, &present, job.executor, &job.params, next);
         if (agreed && !edit->dry_run)
             build_new_version(edit, &present, &job, next);
@@ -707,6 +718,28 @@ static void build_renew(struct edit *edit, struct edit_next *next)
 
 /* --- trigger, cancel --- */
 
+static void report_override(void *arg, const char *field, const char *message)
+{
+    char pointer[sizeof "/config" + ERROR_FIELD_SIZE];
+    (void)snprintf(pointer, sizeof pointer, "/config%s", field);
+    field_errors_add(arg, pointer, "%s", message);
+}
+
+static bool bind_overrides(const struct edit *edit, const struct job_current *present,
+                           const struct plugin_component *executor, cJSON *overrides, struct edit_next *next)
+{
+    const struct job_defaults defaults = defaults_of(edit);
+    const struct referrer job = {.defaults = &defaults,
+                                 .document = present->document,
+                                 .depends = buffer_bytes(&present->depends),
+                                 .schema = executor->schema,
+                                 .report = report_override,
+                                 .arg = &next->refusal.errors};
+    if (value_references_exist(overrides) && !references_bind(&job, overrides))
+        return fail(next, STATUS_NO_MEMORY, "out of memory");
+    return next->refusal.errors.count == 0 || refuse_document(edit, false, STATUS_INVALID, next);
+}
+
 /* Checks the overrides and stores them for the run. */
 static bool check_overrides(struct edit *edit, const struct job_current *present, struct edit_next *next)
 {
@@ -725,6 +758,8 @@ static bool check_overrides(struct edit *edit, const struct job_current *present
         return refuse(next, false);
     if (executor == NULL || is_agreed(edit, present)) /* without it, the run waits for a node with this executor */
         return true;
+    if (!bind_overrides(edit, present, executor, overrides, next))
+        return false;
     enum status status = job_overrides_check(executor, cluster_feature_level_agreed(config->cluster), present_config,
                                              overrides, &params, &next->refusal.errors);
     if (status != STATUS_OK)
@@ -744,12 +779,40 @@ static bool check_overrides(struct edit *edit, const struct job_current *present
     return agreed;
 }
 
+/* A trigger of a job without parameters and parents reads nothing. */
+static bool read_given(struct edit *edit, const struct job_current *present, struct edit_next *next)
+{
+    const struct fields body = {.object = edit->body};
+    struct state_view view;
+    if (present->spec.rules.param_names.size == 0 && present->depends.size == 0 && field_get(&body, "params") == NULL &&
+        field_get(&body, "outputs") == NULL)
+        return true;
+    enum status status = state_view_begin(state_of(edit), &view, &next->refusal.err);
+    if (status == STATUS_OK) {
+        status = given_read(&view, present->row.serial, &edit->caller->scope, edit->body,
+                            edit->overrides.size == 0 && !edit->no_dependents, &edit->given, &next->refusal.err);
+        state_view_end(&view);
+    }
+    return status == STATUS_OK || refuse(next, false);
+}
+
+/* Adds what triggers and replays share. Level 1 has no fields. */
+static void encode_cause(const struct edit *edit, struct trigger_cause *cause, struct buffer *command)
+{
+    cause->no_dependents = edit->no_dependents;
+    cause->link = (struct bytes){edit->link, edit->has_link ? sizeof edit->link : 0};
+    if (cluster_feature_level(edit->api->config.cluster) >= 2)
+        trigger_cause_encode(cause, command);
+}
+
 static struct audit_entry describe_run(const struct edit *edit, const char *job_name, const char *executor)
 {
     const struct job_change change = change_of(edit, job_name);
     return job_audit_run(&change, &edit->execution,
                          &(struct run_request){.executor = executor,
                                                .overrides = buffer_bytes(&edit->overrides),
+                                               .params = buffer_bytes(&edit->given.params),
+                                               .outputs = buffer_bytes(&edit->given.outputs),
                                                .replay_of = edit->kind == EDIT_REPLAY ? &edit->old_run : NULL,
                                                .force = edit->force,
                                                .no_dependents = edit->no_dependents});
@@ -779,7 +842,7 @@ static void build_trigger(struct edit *edit, struct edit_next *next)
         (void)fail(next, STATUS_CONFLICT,
                    "the job is quarantined, because its runs crashed their executor; enable it "
                    "to try again"); /* always false */
-    } else if (check_overrides(edit, &present, next)) {
+    } else if (read_given(edit, &present, next) && check_overrides(edit, &present, next)) {
         edit->execution = scheduler_new_id(scheduler, edit->now_ms);
         struct trigger_run trigger = {
             .job = edit->job,
@@ -796,6 +859,12 @@ static void build_trigger(struct edit *edit, struct edit_next *next)
         /* The run has no node yet: the scheduler assigns one, as for every ready run. */
         struct buffer *command = api_scratch(edit->api, ENTRY_SIZE_MAX);
         trigger_run_encode(&trigger, command);
+        encode_cause(edit,
+                     &(struct trigger_cause){.trigger = TRIGGER_MANUAL,
+                                             .params = buffer_bytes(&edit->given.params),
+                                             .defaults = buffer_bytes(&edit->given.defaults),
+                                             .outputs = buffer_bytes(&edit->given.outputs)},
+                     command);
         next->audit = describe_run(edit, present.spec.name, present.spec.executor);
         propose(edit, command, next);
     }
@@ -826,7 +895,7 @@ static void propose_replay(struct edit *edit, const struct job_replay *old, stru
     struct trigger_cause cause = old->cause;
     if (cluster_feature_level(edit->api->config.cluster) >= LEVEL_ROUNDS)
         cause.replayed = old->round;
-    trigger_cause_encode(&cause, command);
+    encode_cause(edit, &cause, command);
     next->audit = describe_run(edit, old->job_name, old->cause.executor);
     propose(edit, command, next);
 }

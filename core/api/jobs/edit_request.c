@@ -21,6 +21,7 @@ struct edit *edit_new(struct api *api, enum edit_kind kind)
     edit->api = api;
     buffer_init(&edit->text, (size_t)api->config.config->server.max_body_bytes);
     buffer_init(&edit->overrides, JOB_DOCUMENT_MAX);
+    given_init(&edit->given);
     buffer_init(&edit->written.document, JOB_DOCUMENT_MAX);
     buffer_init(&edit->depends, DEPENDS_BYTES_MAX);
     return edit;
@@ -33,6 +34,7 @@ void edit_free(struct edit *edit)
     edit->api->edits_bytes -= edit->text.size;
     buffer_deinit(&edit->text);
     buffer_deinit(&edit->overrides);
+    given_deinit(&edit->given);
     buffer_deinit(&edit->written.document);
     buffer_deinit(&edit->depends);
     long_depends_forget(&edit->long_depends);
@@ -138,16 +140,19 @@ static enum status read_target(const struct route_match *match, struct edit *edi
     return STATUS_OK;
 }
 
-/* Reads "config", "force" and "dependents" from the body. A replay has its config already. */
+/* Reads "config", "force" and "dependents" from the body. A replay has its config and values already. The values of
+ * a trigger are read with the job. */
 static enum status read_trigger(struct edit *edit, struct error *err)
 {
-    static const char *const known[] = {"config", "force", "dependents", NULL};
+    static const char *const known[] = {"params", "outputs", "config", "force", "dependents", NULL};
     const bool is_replay = edit->kind == EDIT_REPLAY;
     cJSON *member;
     cJSON_ArrayForEach(member, edit->body) {
         const bool is_force = strcmp(member->string, "force") == 0;
         const bool is_choice = is_force || strcmp(member->string, "dependents") == 0;
         const bool is_config = !is_replay && strcmp(member->string, "config") == 0;
+        if (!is_replay && (strcmp(member->string, "params") == 0 || strcmp(member->string, "outputs") == 0))
+            continue;
         if (is_choice)
             scalar_make_bool(member);
         char pointer[ERROR_FIELD_SIZE] = "";
@@ -168,11 +173,12 @@ static enum status read_trigger(struct edit *edit, struct error *err)
         } else if (is_config) {
             return error_set_field(err, STATUS_INVALID, pointer, "must be an object, laid over the job's config");
         } else {
-            const char *near = nearest_word(member->string, is_replay ? known + 1 : known);
+            const char *near = nearest_word(member->string, is_replay ? known + 3 : known);
             if (near != NULL)
                 return error_set_field(err, STATUS_INVALID, pointer, "unknown field; did you mean \"%s\"", near);
-            return error_set_field(err, STATUS_INVALID, pointer, "unknown field; a %s \"force\" and \"dependents\"",
-                                   is_replay ? "replay takes \"hosts\"," : "trigger takes \"config\",");
+            return error_set_field(
+                err, STATUS_INVALID, pointer, "unknown field; a %s \"force\" and \"dependents\"",
+                is_replay ? "replay takes \"hosts\"," : "trigger takes \"params\", \"outputs\", \"config\",");
         }
     }
     if (edit->overrides.failed != STATUS_OK)

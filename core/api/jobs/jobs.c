@@ -16,6 +16,7 @@
 #include "history/quarantine.h"
 #include "job/links.h"
 #include "job/masks.h"
+#include "job/references.h"
 #include "state/selection.h"
 
 static_assert(ETAG_HEADER_SIZE >= DECIMAL_TEXT_SIZE + sizeof "ETag: \"\"\r\n" - 1, "every version fits");
@@ -104,6 +105,8 @@ enum status job_write_stored(const struct api *api, struct state_view *view, con
         buffer_append(out, row->document.data, row->document.size);
     if (status == STATUS_OK && row->serial != 0 && view != NULL)
         status = state_get_marks(view, row->serial, &marks, err);
+    if (status == STATUS_OK && view != NULL && (serial == 0 || (marks.flags & MARKS_HAS_MORE) != 0))
+        references_show_names(view, out, begin);
     if (status != STATUS_OK)
         return status == STATUS_NOT_FOUND ? error_set(err, STATUS_CORRUPT, "job %s has no marks", text) : status;
     if (out->failed != STATUS_OK)

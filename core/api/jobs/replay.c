@@ -7,6 +7,7 @@
 #include "job/hosts.h"
 #include "job/masks.h"
 #include "state/hosts/read.h"
+#include "state/rows/values.h"
 #include "execute/params.h"
 
 enum { NEWER_RUNS_MAX = 1000, REPLAY_DEPTH_MAX = 16 }; /* that the search for an earlier replay reads */
@@ -47,8 +48,12 @@ static enum status read_run(struct state_view *view, const struct id *run, struc
     ret->round = id_is_zero(&row.round) ? *run : row.round;
     buffer_clear(overrides);
     buffer_append(overrides, row.overrides.data, row.overrides.size);
-    return overrides->failed == STATUS_OK ? read_answer(&row, ret, err)
-                                          : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    buffer_init(&ret->params, ENTRY_SIZE_MAX);
+    buffer_append(&ret->params, row.params.data, row.params.size);
+    ret->cause.params = buffer_bytes(&ret->params);
+    return overrides->failed == STATUS_OK && ret->params.failed == STATUS_OK
+               ? read_answer(&row, ret, err)
+               : error_set(err, STATUS_NO_MEMORY, "out of memory");
 }
 
 static enum status read_job(struct state_view *view, struct job_replay *ret, struct error *err)
@@ -165,6 +170,7 @@ void job_replay_deinit(struct job_replay *replay)
 {
     cJSON_Delete(replay->document);
     cJSON_Delete(replay->present);
+    buffer_deinit(&replay->params);
     replay->document = replay->present = NULL;
 }
 
@@ -186,6 +192,7 @@ void job_replay_preview(const struct job_replay *replay, struct bytes overrides,
     json_member_int(&w, "job_version", replay->cause.job_version);
     json_member_time(&w, "scheduled_time", replay->cause.scheduled_ms);
     json_member_string(&w, "executor", replay->cause.executor);
+    values_write(&w, "params", replay->cause.params);
     json_key(&w, "config");
     json_tree(&w, merged != NULL ? merged : config);
     json_object_end(&w);

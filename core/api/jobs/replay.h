@@ -14,6 +14,7 @@ struct job_replay {
     char job_name[JOB_NAME_TEXT_SIZE], node[NODE_TEXT_SIZE];
     cJSON *document, *present; /* the job as it was, and as it is */
     uint32_t present_version;
+    struct buffer params; /* of the run; `cause` borrows them */
 };
 /* Writes the run's own config into `overrides`. CONFLICT: it cannot be repeated; NOT_FOUND. Both have a message. */
 must_use enum status job_replay_read(struct state_view *view, const struct id *run, struct buffer *overrides,

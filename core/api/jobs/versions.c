@@ -12,6 +12,7 @@
 #include "history/versions.h"
 #include "job/masks.h"
 #include "job/read_member.h"
+#include "job/references.h"
 #include "job/version.h"
 
 enum { SERIAL_SIZE = 8, VERSION_KEY_SIZE = SERIAL_SIZE + 4, VERSIONS_ANSWER_MAX = 32 << 20 };
@@ -101,6 +102,7 @@ static enum status read_versions(void *data, struct state_view *view, struct buf
         status = list_version(&list, &row);
     if (status == STATUS_OK)
         write_list(&list, out);
+    references_show_names(view, out, 0);
     version_deinit(&list.last);
     for (uint32_t i = 0; i < list.count; i++)
         buffer_deinit(&list.texts[i]);
@@ -172,6 +174,7 @@ static enum status read_version(struct api *api, const struct route_match *match
         status = version_read(query.registry, query.reader, &row, &version, err);
     if (status == STATUS_OK) {
         write_whole(&id, &version, out);
+        references_show_names(&view, out, 0);
         version_deinit(&version);
     }
     state_view_end(&view);

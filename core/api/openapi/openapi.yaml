@@ -312,6 +312,10 @@ routes:
       count: integer 1..UPCOMING_COUNT_MAX - default 10
       from: time - the times begin after it; default the current time
     "200": Upcoming
+  GET /api/v1/jobs/{job}/params:
+    id: getJobParams
+    summary: The parameters and outputs that a trigger of a job takes
+    "200": JobParams
   GET /api/v1/jobs/{job}/missed:
     id: listMissed
     summary: Due times that got no run, newest first
@@ -1142,6 +1146,24 @@ types:
     for?: map of text - only hosts that are for this scope; default that of the token
   Rollout:
     table: /rollout
+  ApprovalRule:
+    table: /approval
+  CallLimits:
+    table: /calls
+  Param:
+    type?: text|number|boolean|date|json - default text
+    min?: number or text
+    max?: number or text
+    pattern?: text - a regular expression that the whole value must match
+    choices?: list 1..PARAM_CHOICES_MAX of any
+    default?: any
+    description?: text
+  TakenParam:
+    like: Param
+    job?: text or null - the job that it is inherited from
+  JobParams:
+    params: map of TakenParam
+    outputs: list of text - JOB.NAME of each output that the config refers to
   Parent: text or ParentRule
   ParentRule:
     job: text - name or id
@@ -1152,6 +1174,8 @@ types:
     tags?: list 0..1000 of text - those of all jobs, as KEY=VALUE
     next_cursor: text or null
   Trigger:
+    params?: map of any - values of parameters; a text is read by the declared type
+    outputs?: map of any - outputs of earlier jobs, by JOB.NAME
     config?: map of any - changes to the job's config for this run, as a merge patch
     force?: boolean - true ignores concurrency
     dependents?: boolean - false starts no dependent jobs after this run
@@ -1212,6 +1236,7 @@ types:
   # --- backfills ---
   BackfillId: text matching ^backfill_[0-9a-z]{26}$
   NewBackfill:
+    params?: map of any - values of parameters for each run
     from: time
     to: time - the range includes both ends
     parallel?: integer 1..BACKFILL_PARALLEL_MAX - runs at the same time; default 1
@@ -1227,6 +1252,7 @@ types:
     active?: integer
     ended?: integer
     failed?: integer - runs that ended without success
+    params?: map of any
     stopped?: BackfillStop - it starts no more runs
   BackfillStop:
     reason: Reason
@@ -1324,6 +1350,7 @@ types:
     force?: boolean - true ignores concurrency
     dependents?: boolean - false starts no dependent jobs after this run
   ReplayPreview:
+    params?: map of any
     job_id: JobId
     job_name: text
     job_version: integer
@@ -2011,6 +2038,14 @@ job_fields:
   rollout?: Rollout
   autonomous?: boolean
   cron_entry?: text 1..
+  params?: map 0..JOB_PARAMS_MAX of Param
+  outputs?: list 0..JOB_OUTPUTS_MAX of text or map of text
+  skip_exit_codes?: list of integer 1..255
+  approval?: boolean or ApprovalRule
+  calls?: CallLimits
+  changing?: list of text
+  others_only?: boolean
+  group_rate?: text
   at_once?: integer 1.. or text
   stop_after?: integer 1.. or text
 

@@ -30,7 +30,8 @@ extern const struct route host_routes[], host_token_routes[], host_run_routes[],
     copy_change_routes[];
 extern const struct route cron_routes[];
 extern const struct route ping_routes[], job_list_routes[], edit_routes[], export_routes[], import_routes[],
-    job_routes[], upcoming_routes[], explain_routes[], version_routes[], backfill_routes[], schedule_routes[];
+    job_routes[], upcoming_routes[], explain_routes[], version_routes[], job_params_routes[], backfill_routes[],
+    schedule_routes[];
 extern const struct route calendar_and_lock_routes[], pause_routes[], notifier_routes[], variable_routes[],
     team_routes[];
 extern const struct route token_routes[], session_routes[], session_list_routes[], oidc_routes[], audit_routes[];

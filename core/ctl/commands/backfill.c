@@ -8,6 +8,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/rollout.h"
+#include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
@@ -42,6 +43,9 @@ static int fill(const struct invocation *invocation, const struct zone *zone, cJ
         code = put_time(invocation, "to", zone, body);
     if (code != EXIT_CODE_OK)
         return code;
+    struct error err;
+    if (job_flags_pairs(arguments, "param", body, "params", &err) != STATUS_OK)
+        return complain_usage("%s", err.message);
     bool done = !arguments_has(arguments, "parallel") ||
                 cJSON_AddNumberToObject(body, "parallel", (double)arguments_number(arguments, "parallel", 1)) != NULL;
     if (done && arguments_switch(arguments, "include-done", false))
@@ -249,7 +253,8 @@ static int run_job_backfill(struct invocation *invocation)
     bool from = arguments_has(arguments, "from"), cancel = arguments_switch(arguments, "cancel", false);
     if (from && cancel)
         return complain_usage("--cancel ends a backfill, --from starts one");
-    if (!from && (arguments_has(arguments, "to") || arguments_has(arguments, "dry-run")))
+    if (!from &&
+        (arguments_has(arguments, "to") || arguments_has(arguments, "param") || arguments_has(arguments, "dry-run")))
         return complain_usage("job backfill needs --from TIME, such as --from \"yesterday 00:00\"");
     int code = resolve_job(invocation, arguments->operands[0], reference);
     if (code != EXIT_CODE_OK)
@@ -266,6 +271,7 @@ static const struct flag backfill_flags[] = {
     {"to", 0, FLAG_TEXT, "TIME", "last due time to run (default: now)"},
     {"parallel", 0, FLAG_NUMBER, "N", "concurrent runs, 1 to 100 (default 1)"},
     {"include-done", 0, FLAG_SWITCH, NULL, "include due times that have a successful run"},
+    PARAM_FLAG,
     NO_DEPENDENTS_FLAG,
     {"dry-run", 0, FLAG_SWITCH, NULL, "show what would run, start nothing"},
     {"cancel", 0, FLAG_SWITCH, NULL, "cancel the backfills of the job; active runs continue"},

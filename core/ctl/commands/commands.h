@@ -52,6 +52,7 @@ extern const struct flag wide_flags[]; /* only --wide */
 #define DRY_RUN_FLAG {"dry-run", 0, FLAG_SWITCH, NULL, "check only, change nothing"}
 #define WAIT_FLAG {"wait", 0, FLAG_SWITCH, NULL, "wait for the run and print its output; exit code 4 unless it succeeds"}
 #define NO_DEPENDENTS_FLAG {"no-dependents", 0, FLAG_SWITCH, NULL, "do not start dependent jobs"}
+#define PARAM_FLAG {"param", 'p', FLAG_LIST, "NAME=VALUE", "value of a parameter; repeatable"}
 #define JOB_FILES_FLAG {"file", 'f', FLAG_LIST, "FILE", "YAML or JSON file with jobs; - is standard input; repeatable"}
 #define DOCUMENTS_FLAG \
     {"file", 'f', FLAG_LIST, "FILE", "YAML or JSON file that replaces it; - is standard input; repeatable"}

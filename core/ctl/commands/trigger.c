@@ -17,33 +17,37 @@
 
 enum { BODY_MAX = 1 << 20, WHERE_SIZE = 128 };
 
+static enum status fill_trigger(const struct arguments *arguments, cJSON *trigger, struct error *err)
+{
+    cJSON *config = NULL;
+    enum status status = job_flags_pairs(arguments, "param", trigger, "params", err);
+    if (status == STATUS_OK)
+        status = job_flags_pairs(arguments, "with-output", trigger, "outputs", err);
+    if (status == STATUS_OK)
+        status = job_flags_config(arguments, &config, err);
+    if (status != STATUS_OK)
+        return status;
+    bool done = config == NULL || cJSON_AddItemToObject(trigger, "config", config);
+    if (!done)
+        cJSON_Delete(config);
+    if (done && arguments_switch(arguments, "force", false))
+        done = cJSON_AddTrueToObject(trigger, "force") != NULL;
+    if (done && arguments_switch(arguments, "no-dependents", false))
+        done = cJSON_AddFalseToObject(trigger, "dependents") != NULL;
+    return done ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
 static int write_trigger(const struct arguments *arguments, struct buffer *body)
 {
     struct error err;
-    cJSON *config;
-    if (job_flags_config(arguments, &config, &err) != STATUS_OK)
+    cJSON *trigger = cJSON_CreateObject();
+    const enum status status =
+        trigger != NULL ? fill_trigger(arguments, trigger, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
+    if (status == STATUS_OK)
+        json_print(body, trigger);
+    cJSON_Delete(trigger);
+    if (status != STATUS_OK)
         return complain_usage("%s", err.message);
-    struct json_writer w = json_writer_on(body);
-    json_object_begin(&w);
-    if (config != NULL) {
-        struct buffer text;
-        buffer_init(&text, BODY_MAX);
-        json_print(&text, config);
-        json_key(&w, "config");
-        if (text.failed == STATUS_OK)
-            json_raw(&w, text.data, text.size);
-        else
-            json_null(&w);
-        if (text.failed != STATUS_OK && body->failed == STATUS_OK)
-            body->failed = text.failed;
-        buffer_deinit(&text);
-        cJSON_Delete(config);
-    }
-    if (arguments_switch(arguments, "force", false))
-        json_member_bool(&w, "force", true);
-    if (arguments_switch(arguments, "no-dependents", false))
-        json_member_bool(&w, "dependents", false);
-    json_object_end(&w);
     return body->failed == STATUS_OK ? EXIT_CODE_OK : complain_usage("--config is too large");
 }
 
@@ -344,6 +348,8 @@ static int run_execution_replay(struct invocation *invocation)
 /* --- flags and help --- */
 
 static const struct flag trigger_flags[] = {
+    PARAM_FLAG,
+    {"with-output", 0, FLAG_LIST, "JOB.NAME=VALUE", "output of an earlier job, which does not run; repeatable"},
     {"config", 0, FLAG_TEXT, "JSON", "options that replace those of the job, for this run only"},
     {"force", 0, FLAG_SWITCH, NULL, "run even if the job's concurrency forbids it"},
     NO_DEPENDENTS_FLAG,
@@ -366,6 +372,7 @@ const struct command command_job_trigger = {
         "\n"
         "Examples:\n"
         "  chronosctl job trigger nightly\n"
+        "  chronosctl job trigger extract -p region=us\n"
         "  chronosctl job trigger nightly --wait && echo done\n"
         "  chronosctl job trigger nightly --config '{\"command\": \"make report FORCE=1\"}'\n",
 };
@@ -388,7 +395,7 @@ const struct command command_run_replay = {
     .flags = replay_flags,
     .run = run_execution_replay,
     .summary = "Replay a run",
-    .details = "The new run has the same job version, options and due time.\n"
+    .details = "The new run has the same job version, options, parameters and due time.\n"
                "\n"
                "Example:\n"
                "  chronosctl run replay exec_01k5 --wait\n",

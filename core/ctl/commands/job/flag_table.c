@@ -28,6 +28,8 @@ static const struct flag layout[] = {
     FROM("executor"),
     FROM("start-at"),
     FROM("depends-on"),
+    FROM("param"),
+    FROM("approval-role"),
     FROM("notify"),
     FROM("ping"),
     FROM("ping-every"),
@@ -72,7 +74,8 @@ static enum flag_kind kind_of(const struct job_field *field)
         return FLAG_SWITCH;
     switch (field->value) {
     case JOB_VALUE_NUMBER:
-        return job_field_is_in(field, "/rollout") ? FLAG_TEXT : FLAG_NUMBER; /* 0 takes back --first */
+        /* 0 takes back --first, and '' the limit of a group */
+        return job_field_is_in(field, "/rollout") || job_field_is_in(field, "/calls") ? FLAG_TEXT : FLAG_NUMBER;
     case JOB_VALUE_DECIMAL:
         return FLAG_DECIMAL;
     case JOB_VALUE_DURATION:

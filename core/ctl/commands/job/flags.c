@@ -171,7 +171,7 @@ static bool is_composed(const char *field)
     return strncmp(field, "/config", 7) == 0 || strcmp(field, "/executor") == 0 || strcmp(field, "/placement") == 0;
 }
 
-/* A number of hosts, or a text such as "10%". An empty value removes the limit. */
+/* A number, or a text such as "10%". An empty value removes the limit. */
 static enum status put_share(const struct arguments *arguments, const char *flag, cJSON *object, const char *key,
                              struct error *err)
 {
@@ -203,7 +203,7 @@ static enum status put_value(const struct arguments *arguments, const struct fla
         return put(object, key, cJSON_CreateNumber((double)arguments_number(arguments, flag->name, 0)), err);
     if (flag->kind == FLAG_DECIMAL)
         return put(object, key, cJSON_CreateNumber(arguments_decimal(arguments, flag->name, 0)), err);
-    if (flag->kind == FLAG_TEXT && strcmp(field, "/rollout") == 0)
+    if (flag->kind == FLAG_TEXT && (strcmp(field, "/rollout") == 0 || strcmp(field, "/calls") == 0))
         return put_share(arguments, flag->name, object, key, err);
     return put_text(arguments, flag->name, object, key, err);
 }
@@ -244,6 +244,8 @@ enum status job_flags_document(const struct arguments *arguments, bool had_hosts
         status = job_flags_placement(arguments, had_hosts, job, err);
     if (status == STATUS_OK)
         status = put_enabled(arguments, job, err);
+    if (status == STATUS_OK)
+        status = job_flags_pipeline(arguments, job, err);
     if (status == STATUS_OK && arguments_has(arguments, "autonomous"))
         status = put(job, "autonomous", cJSON_CreateBool(arguments_switch(arguments, "autonomous", true)), err);
     if (status == STATUS_OK)

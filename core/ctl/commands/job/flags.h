@@ -20,10 +20,12 @@ struct executor_flags {
  * out of memory. `had_hosts`: they patch a job that has placement.hosts. */
 must_use enum status job_flags_document(const struct arguments *arguments, bool had_hosts, cJSON **ret,
                                         struct error *err);
-/* Parts of job_flags_document: the flags whose value stands in a field as it was given; and the placement. */
+/* Parts of job_flags_document: the flags whose value stands in a field as it was given; the placement; and the fields
+ * of pipelines. */
 must_use enum status job_flags_values(const struct arguments *arguments, cJSON *job, struct error *err);
 must_use enum status job_flags_placement(const struct arguments *arguments, bool had_hosts, cJSON *job,
                                          struct error *err);
+must_use enum status job_flags_pipeline(const struct arguments *arguments, cJSON *job, struct error *err);
 bool job_flags_have_placement(const struct arguments *arguments);
 must_use enum status job_flags_executor(const struct arguments *arguments, struct executor_flags *ret,
                                         struct error *err);

@@ -1,0 +1,88 @@
+/* The flags for params, outputs, skip_exit_codes and approval that are no single value. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/buffer.h"
+#include "ctl/commands/job/flags.h"
+
+enum { NAME_SIZE = 128 };
+
+/* Copies the text before "="; returns that after it, or NULL. The server refuses a name that is cut. */
+static const char *split(const char *text, char name[NAME_SIZE])
+{
+    const size_t size = strcspn(text, "=");
+    (void)snprintf(name, NAME_SIZE, "%.*s", (int)utf8_cut(text, size, NAME_SIZE - 1), text);
+    return text[size] == '=' ? text + size + 1 : NULL;
+}
+
+/* An object, so that a patch keeps the rest of the declaration. */
+static bool add_param(cJSON *params, const char *text, bool is_patch)
+{
+    char name[NAME_SIZE];
+    const char *value = split(text, name);
+    const size_t size = strlen(name);
+    if (is_patch && value == NULL && size > 1 && name[size - 1] == '-') {
+        name[size - 1] = '\0';
+        return cJSON_AddNullToObject(params, name) != NULL;
+    }
+    cJSON *declaration = cJSON_AddObjectToObject(params, name);
+    return declaration != NULL && (value == NULL || cJSON_AddStringToObject(declaration, "default", value) != NULL);
+}
+
+static bool add_item(cJSON *list, const char *text, bool is_patch)
+{
+    char name[NAME_SIZE];
+    (void)is_patch;
+    if (cJSON_IsArray(list))
+        return text[0] == '\0' || cJSON_AddItemToArray(list, cJSON_CreateString(text));
+    const char *pointer = split(text, name);
+    return cJSON_AddStringToObject(list, name, pointer != NULL ? pointer : name) !=
+           NULL; /* no pointer: it is refused */
+}
+
+static enum status put_list(const struct arguments *arguments, const char *flag, cJSON *job, struct error *err)
+{
+    char field[JOB_FLAG_FIELD_SIZE];
+    size_t cursor = 0;
+    const char *text = arguments_next(arguments, flag, &cursor);
+    if (text == NULL)
+        return STATUS_OK;
+    job_flag_field(flag, field);
+    const bool is_params = strcmp(flag, "param") == 0, is_patch = strcmp(arguments->command->name, "update") == 0;
+    const bool is_map = is_params || (strcmp(flag, "outputs") == 0 && strchr(text, '=') != NULL);
+    cJSON *list = is_map ? cJSON_AddObjectToObject(job, field + 1) : cJSON_AddArrayToObject(job, field + 1);
+    for (; text != NULL; text = arguments_next(arguments, flag, &cursor)) {
+        if (!utf8_valid(text, strlen(text), NULL))
+            return error_set(err, STATUS_INVALID, "--%s is not UTF-8", flag);
+        if (list == NULL || !(is_params ? add_param : add_item)(list, text, is_patch))
+            return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    }
+    return STATUS_OK;
+}
+
+/* job_flags_values has written role and timeout. */
+static enum status put_approval(const struct arguments *arguments, cJSON *job, struct error *err)
+{
+    cJSON *approval = cJSON_GetObjectItemCaseSensitive(job, "approval");
+    const bool has_others = arguments_has(arguments, "approval-others-only");
+    const bool is_wanted = arguments_switch(arguments, "approval", true);
+    if (!has_others && !arguments_has(arguments, "approval"))
+        return STATUS_OK;
+    if (!is_wanted && (approval != NULL || has_others))
+        return error_set(err, STATUS_INVALID, "--approval=false excludes the other flags of approval");
+    if (approval == NULL)
+        approval = is_wanted ? cJSON_AddObjectToObject(job, "approval") : cJSON_AddNullToObject(job, "approval");
+    const bool others_only = arguments_switch(arguments, "approval-others-only", false);
+    if (approval == NULL || (has_others && cJSON_AddBoolToObject(approval, "others_only", others_only) == NULL))
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return STATUS_OK;
+}
+
+enum status job_flags_pipeline(const struct arguments *arguments, cJSON *job, struct error *err)
+{
+    static const char *const lists[] = {"param", "outputs", "skip-exit-code"};
+    enum status status = put_approval(arguments, job, err);
+    for (size_t i = 0; i < sizeof lists / sizeof *lists && status == STATUS_OK; i++)
+        status = put_list(arguments, lists[i], job, err);
+    return status;
+}

@@ -1,0 +1,1 @@
+chronos_module(values USES chronos_base chronos_state)
