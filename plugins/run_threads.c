@@ -22,6 +22,7 @@ struct run_thread {
     const struct chronos_host *host;
     uint64_t token;
     void *job;
+    struct run_outputs outputs;
     pthread_t thread;
     int wake_fd; /* an eventfd: readable after a cancel */
     pthread_mutex_t lock;
@@ -51,6 +52,11 @@ void run_say(struct run_thread *run, const char *text)
 int64_t run_now_ns(const struct run_thread *run)
 {
     return run->host->ops->now(run->host, CHRONOS_CLOCK_MONOTONIC);
+}
+
+struct run_outputs *run_outputs_of(struct run_thread *run)
+{
+    return &run->outputs;
 }
 
 uint64_t run_token_of(const struct run_thread *run)
@@ -127,10 +133,11 @@ static void *thread_main(void *arg)
     struct run_end end = {.exit_code = -1};
 
     run->kind->work(run->job, run, &end);
-    const struct chronos_result result = {.struct_size = sizeof(result),
-                                          .outcome = end.outcome,
-                                          .exit_code = end.exit_code,
-                                          .message = end.message[0] != '\0' ? end.message : NULL};
+    struct chronos_result result = {.struct_size = sizeof(result),
+                                    .outcome = end.outcome,
+                                    .exit_code = end.exit_code,
+                                    .message = end.message[0] != '\0' ? end.message : NULL};
+    run_outputs_give(&run->outputs, &result);
     (void)run->host->ops->complete(run->host, run->token, &result); /* NOTFOUND: the host has given up the run */
     return NULL;
 }
@@ -140,6 +147,7 @@ static void *thread_main(void *arg)
 static void release(struct run_thread *run)
 {
     run->kind->release(run->job);
+    run_outputs_deinit(&run->outputs);
     (void)close(run->wake_fd); /* closing -1 does no harm */
     (void)pthread_mutex_destroy(&run->lock);
     free(run);
@@ -168,8 +176,11 @@ int32_t run_threads_start(void *self, const struct chronos_run *given, struct ch
     if (run == NULL) {
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a run");
     }
-    int32_t status = threads->kind->copy(given, &run->job, err);
+    int32_t status = run_outputs_init(&run->outputs, given)
+                         ? threads->kind->copy(given, &run->job, err)
+                         : plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a run");
     if (status != CHRONOS_OK) {
+        run_outputs_deinit(&run->outputs);
         free(run);
         return status;
     }

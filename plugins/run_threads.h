@@ -6,6 +6,8 @@
 
 #include <chronos/plugin.h>
 
+#include "run_outputs.h"
+
 struct run_thread;
 
 enum { RUN_MESSAGE_SIZE = 512 };
@@ -33,8 +35,9 @@ void run_threads_cancel(void *self, uint64_t run_token, int32_t reason, uint64_t
 
 /* For the thread of the run. */
 void run_output(struct run_thread *thread, int32_t stream, const void *data, size_t size);
-void run_say(struct run_thread *thread, const char *text); /* to standard error */
-int64_t run_now_ns(const struct run_thread *thread);       /* monotonic */
+void run_say(struct run_thread *thread, const char *text);     /* to standard error */
+int64_t run_now_ns(const struct run_thread *thread);           /* monotonic */
+struct run_outputs *run_outputs_of(struct run_thread *thread); /* for the result of a success */
 uint64_t run_token_of(const struct run_thread *thread);
 const struct chronos_host *run_host(const struct run_thread *thread);
 

@@ -244,6 +244,24 @@ static void fill_in(const char *text, size_t size, const struct values *values, 
     add(out, at, (size_t)(end - at));
 }
 
+/* Parameters and outputs are data, so placeholders count only between them. */
+static void fill_in_between(const char *text, size_t size, const struct chronos_run *run, const struct values *values,
+                            struct output *out)
+{
+    uint64_t count = CHRONOS_HAS(run, struct chronos_run, n_inserted) ? run->n_inserted : 0;
+    size_t at = 0;
+
+    for (uint64_t i = 0; i < count; i++) {
+        const struct chronos_span *span = &run->inserted[i];
+        if (run->params[span->param].value.data == text) {
+            fill_in(text + at, span->offset - at, values, out);
+            add(out, text + span->offset, span->size);
+            at = (size_t)span->offset + span->size;
+        }
+    }
+    fill_in(text + at, size - at, values, out);
+}
+
 static void read_values(struct values *values, const struct chronos_run *run)
 {
     plugin_format_time(run->scheduled_unix_ns, values->time, sizeof(values->time));
@@ -272,13 +290,13 @@ int32_t template_expand(const char *text, size_t size, const struct chronos_run 
     struct values values;
 
     read_values(&values, run);
-    fill_in(text, size, &values, &out);
+    fill_in_between(text, size, run, &values, &out);
     out.data = malloc(out.size + 1);
     if (out.data == NULL) {
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a text with placeholders");
     }
     out.size = 0;
-    fill_in(text, size, &values, &out);
+    fill_in_between(text, size, run, &values, &out);
     out.data[out.size] = '\0';
     *ret = out.data;
     *ret_size = out.size;

@@ -25,7 +25,7 @@ enum template_escape template_escape_for(const char *text);
 int32_t template_check(const char *option, const char *text, size_t size, struct chronos_error *err);
 /* Replaces the placeholders by their values; the result is NUL-terminated, release it with free(). Texts that
  * template_check refuses stay unchanged, because they may come from a secret or from a job of an older version.
- * NOMEM. */
+ * If `text` is the value of one of run->params, the parameters and outputs in it stay unchanged. NOMEM. */
 int32_t template_expand(const char *text, size_t size, const struct chronos_run *run, enum template_escape escape,
                         char **ret, size_t *ret_size, struct chronos_error *err);
 

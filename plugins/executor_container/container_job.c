@@ -8,9 +8,11 @@
 
 #include <chronos/plugin_error.h>
 #include <chronos/plugin_time.h>
+#include <chronos/plugin_values.h>
 #include <chronos/secret_reference.h>
 
 #include "../run_params.h"
+#include "archive.h"
 #include "owner.h"
 
 enum { VARIABLE_EXTRA = 2, TIME_SIZE = 48, ATTEMPT_SIZE = 16 };
@@ -105,16 +107,18 @@ static bool add_variable(cJSON *list, const char *name, const char *value)
 /* Those of shell jobs, then the job's own. */
 static bool add_environment(cJSON *request, const struct chronos_run *run)
 {
-    char scheduled[TIME_SIZE], attempt[ATTEMPT_SIZE], fencing[FENCING_TEXT_SIZE];
-    const char *const known[][2] = {{"CHRONOS_JOB_ID", run->job_id},
-                                    {"CHRONOS_JOB_NAME", run->job_name},
-                                    {"CHRONOS_EXECUTION_ID", run->execution_id},
-                                    {"CHRONOS_SCHEDULED_TIME", scheduled},
-                                    {"CHRONOS_ATTEMPT", attempt},
-                                    {"CHRONOS_IDEMPOTENCY_KEY", run->idempotency_key},
-                                    {"CHRONOS_NODE_ID", run->node_id},
-                                    {"CHRONOS_FENCING_NUMBER", run_fencing_text(run, fencing)},
-                                    {"TRACEPARENT", run->traceparent}};
+    char scheduled[TIME_SIZE], attempt[ATTEMPT_SIZE], fencing[FENCING_TEXT_SIZE], name[PLUGIN_PARAMETER_VARIABLE_SIZE];
+    const char *const known[][2] = {
+        {"CHRONOS_JOB_ID", run->job_id},
+        {"CHRONOS_JOB_NAME", run->job_name},
+        {"CHRONOS_EXECUTION_ID", run->execution_id},
+        {"CHRONOS_SCHEDULED_TIME", scheduled},
+        {"CHRONOS_ATTEMPT", attempt},
+        {"CHRONOS_IDEMPOTENCY_KEY", run->idempotency_key},
+        {"CHRONOS_NODE_ID", run->node_id},
+        {"CHRONOS_FENCING_NUMBER", run_fencing_text(run, fencing)},
+        {"TRACEPARENT", run->traceparent},
+        {OUTPUTS_VARIABLE, plugin_output_count(run) > 0 ? "/" CONTAINER_OUTPUTS_FILE : NULL}};
     cJSON *list = cJSON_AddArrayToObject(request, "Env");
     bool fits = list != NULL;
 
@@ -122,6 +126,9 @@ static bool add_environment(cJSON *request, const struct chronos_run *run)
     (void)snprintf(attempt, sizeof(attempt), "%u", run->attempt);
     for (size_t i = 0; i < sizeof(known) / sizeof(known[0]) && fits; i++) {
         fits = known[i][1] == NULL || known[i][1][0] == '\0' || add_variable(list, known[i][0], known[i][1]);
+    }
+    for (uint64_t i = 0; i < plugin_parameter_count(run) && fits; i++) {
+        fits = add_variable(list, plugin_parameter_variable(&run->parameters[i], name), run->parameters[i].value.data);
     }
     for (uint32_t i = 0; i < run->n_params && fits; i++) {
         const struct chronos_param *param = &run->params[i];

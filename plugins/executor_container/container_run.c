@@ -9,6 +9,7 @@
 #include <chronos/ext/draft/reattach.h>
 
 #include "../run_params.h"
+#include "archive.h"
 #include "engine.h"
 #include "frames.h"
 #include "node_login.h"
@@ -256,6 +257,52 @@ static void on_frames(void *arg, const char *data, size_t size)
     frames_add(arg, data, size);
 }
 
+/* ---- Outputs: the engine copies the file, so it needs no folder in common with the node ---- */
+
+static bool put_outputs_file(struct work *w)
+{
+    struct engine_call call = {.archive_size = ARCHIVE_EMPTY_SIZE, .header = "Expect:"};
+    char path[PATH_SIZE], archive[ARCHIVE_EMPTY_SIZE];
+
+    if (run_outputs_of(w->thread)->count == 0) {
+        return true;
+    }
+    archive_write_empty(archive);
+    path_of(w, "/archive?path=/", path);
+    bool is_good = begin(w, &call, "PUT", path, archive) && finish_call(w, &call, true) &&
+                   (call.status == 200 || fails(w, &call, "the file for outputs cannot be made"));
+    engine_end(&w->engine, &call);
+    return is_good;
+}
+
+static bool read_outputs(struct work *w, const struct engine_call *call)
+{
+    char problem[OUTPUTS_PROBLEM_SIZE] = "$" OUTPUTS_VARIABLE " is no regular file";
+    const char *text;
+    size_t size;
+
+    if (call->failed != CURLE_OK || call->status != 200) {
+        return fails(w, call, "$" OUTPUTS_VARIABLE " cannot be read");
+    }
+    return (archive_read(call->body, call->size, &text, &size) &&
+            run_outputs_read(run_outputs_of(w->thread), text, size, problem)) ||
+           run_ends(w->end, CHRONOS_OUTCOME_FAILED, "%s", problem);
+}
+
+static bool get_outputs(struct work *w)
+{
+    struct engine_call call = {.easy = NULL};
+    char path[PATH_SIZE];
+
+    if (run_outputs_of(w->thread)->count == 0) {
+        return true;
+    }
+    path_of(w, "/archive?path=/" CONTAINER_OUTPUTS_FILE, path);
+    bool is_good = begin(w, &call, "GET", path, NULL) && finish_call(w, &call, false) && read_outputs(w, &call);
+    engine_end(&w->engine, &call);
+    return is_good;
+}
+
 /* ---- Until its end ---- */
 
 struct calls {
@@ -384,7 +431,7 @@ static void conclude(struct work *w, const struct calls *calls)
     if (calls->told != RUN_GO_ON && w->end->exit_code != 0) {
         (void)run_ends(w->end, CHRONOS_OUTCOME_CANCELLED, "%s", "");
     } else if (w->end->exit_code == 0) {
-        (void)run_ends(w->end, CHRONOS_OUTCOME_SUCCESS, "%s", "");
+        (void)run_ends(w->end, get_outputs(w) ? CHRONOS_OUTCOME_SUCCESS : CHRONOS_OUTCOME_CANCELLED, "%s", "");
     } else if (w->end->exit_code == KILLED) {
         conclude_killed(w);
     } else {
@@ -428,7 +475,7 @@ void container_run(void *job, struct run_thread *thread, struct run_end *ret)
     struct work w = {.job = job, .thread = thread, .end = ret, .frames = {.text = on_text, .arg = thread}};
 
     if (engine_init(&w.engine, engine_socket(run_host(thread)))) {
-        if (prepare(&w)) {
+        if (prepare(&w) && put_outputs_file(&w)) {
             start_and_follow(&w);
         }
         if (w.id[0] != '\0') {

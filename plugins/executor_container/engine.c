@@ -98,7 +98,8 @@ static bool set_up(struct engine *engine, struct engine_call *call, const char *
     } else {
         ok = snprintf(url, sizeof(url), "http://engine/v1.%d%s", engine->version, path) < (int)sizeof(url);
     }
-    call->headers = curl_slist_append(NULL, "Content-Type: application/json");
+    call->headers = curl_slist_append(
+        NULL, call->archive_size > 0 ? "Content-Type: application/x-tar" : "Content-Type: application/json");
     ok =
         ok && call->headers != NULL && (call->header == NULL || curl_slist_append(call->headers, call->header) != NULL);
     SET(CURLOPT_URL, url);
@@ -111,7 +112,10 @@ static bool set_up(struct engine *engine, struct engine_call *call, const char *
     SET(CURLOPT_WRITEFUNCTION, on_data);
     SET(CURLOPT_WRITEDATA, call);
     SET(CURLOPT_PRIVATE, call);
-    if (strcmp(method, "POST") == 0) {
+    if (call->archive_size > 0) {
+        SET(CURLOPT_POSTFIELDSIZE, (long)call->archive_size);
+    }
+    if (strcmp(method, "POST") == 0 || call->archive_size > 0) {
         SET(CURLOPT_POSTFIELDS, json != NULL ? json : "");
     }
     return ok;
@@ -122,8 +126,11 @@ static bool set_up(struct engine *engine, struct engine_call *call, const char *
 bool engine_begin(struct engine *engine, struct engine_call *call, const char *method, const char *path,
                   const char *json)
 {
-    *call = (struct engine_call){
-        .easy = curl_easy_init(), .header = call->header, .on_data = call->on_data, .arg = call->arg};
+    *call = (struct engine_call){.easy = curl_easy_init(),
+                                 .header = call->header,
+                                 .archive_size = call->archive_size,
+                                 .on_data = call->on_data,
+                                 .arg = call->arg};
     if (call->easy != NULL && set_up(engine, call, method, path, json) &&
         curl_multi_add_handle(engine->multi, call->easy) == CURLM_OK) {
         return true;

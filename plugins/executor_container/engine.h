@@ -21,7 +21,8 @@ struct engine {
 struct engine_call {
     CURL *easy; /* NULL: it has not begun */
     struct curl_slist *headers;
-    const char *header; /* a further line for the request; NULL: none */
+    const char *header;  /* a further line for the request; NULL: none */
+    size_t archive_size; /* the body of the request is an archive of this size; 0: JSON */
     /* Gets the body of a good answer instead of `body`; NULL: none. */
     void (*on_data)(void *arg, const char *data, size_t size);
     void *arg;

@@ -79,7 +79,7 @@ static const cJSON *find_element(const cJSON *array, const char *token)
     return is_index ? cJSON_GetArrayItem(array, atoi(token)) : NULL;
 }
 
-static const cJSON *find_child(const cJSON *parent, const char *token)
+const cJSON *pointer_child(const cJSON *parent, const char *token)
 {
     const cJSON *child = cJSON_IsObject(parent) ? parent->child : NULL;
 
@@ -97,7 +97,7 @@ static const cJSON *find(const cJSON *document, const char *pointer)
     const cJSON *at = document;
 
     for (; at != NULL && *pointer == '/'; pointer += strcspn(pointer, "/")) {
-        at = find_child(at, ++pointer);
+        at = pointer_child(at, ++pointer);
     }
     return at;
 }

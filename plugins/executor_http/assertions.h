@@ -23,6 +23,9 @@ bool assertions_add(struct assertions *assertions, const struct chronos_param *p
 bool assertions_exist(const struct assertions *assertions);
 void assertions_deinit(struct assertions *assertions); /* accepts a zeroed one */
 
+/* The member or element that one token of a JSON pointer names; the token ends at "/" or NUL. NULL: none. */
+const cJSON *pointer_child(const cJSON *parent, const char *token);
+
 /* True: the response is as expected. False: `why` says what is missing, without any value, because values may be
  * secret. `answer` has `size` bytes, at most ANSWER_CHECKED_MAX, and a NUL after them. */
 bool assertions_hold(const struct assertions *assertions, const char *answer, size_t size, char *why, size_t why_size);

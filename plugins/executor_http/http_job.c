@@ -273,7 +273,8 @@ static int32_t fill(struct http_job *job, const struct job_view *view, struct ch
     if (status != CHRONOS_OK) {
         return status;
     }
-    if (!copy_texts(job, view) || !copy_assertions(job, view) || !make_headers(job, view)) {
+    if (!copy_texts(job, view) || !copy_assertions(job, view) || !make_headers(job, view) ||
+        !run_outputs_init(&job->outputs, view->run)) {
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a request");
     }
     set_limits(job, view);
@@ -336,6 +337,7 @@ void http_job_deinit(struct http_job *job)
     text_free_secret(job->signing_secrets);
     free(job->message_id);
     assertions_deinit(&job->assertions);
+    run_outputs_deinit(&job->outputs);
     free(job->ca_file);
     free(job->client_cert);
     free(job->client_key);

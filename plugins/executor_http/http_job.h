@@ -8,6 +8,7 @@
 #include <curl/curl.h>
 
 #include "../progress.h"
+#include "../run_outputs.h"
 #include "assertions.h"
 #include "form.h"
 #include "status_set.h"
@@ -42,6 +43,7 @@ struct http_job {
     char *signing_secrets;            /* see signature.h; NULL: requests are not signed */
     char *message_id;                 /* webhook-id of signed requests */
     struct assertions assertions;
+    struct run_outputs outputs;
     const char *caveat; /* see form_caveat */
 };
 

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "answer_outputs.h"
+
 enum {
     LIMIT_SIZE = 24,
     EARLY_MS = 20,      /* tolerance, because libcurl's timers count whole milliseconds */
@@ -148,13 +150,15 @@ void outcome_of_status(struct transfer *t, long status, struct chronos_result *r
                                                    : "; redirects are not followed (follow_redirects)");
 }
 
-void outcome_of_content(const struct transfer *t, long status, struct chronos_result *result, char *message)
+void outcome_of_content(struct transfer *t, long status, struct chronos_result *result, char *message)
 {
     char why[300] = "there is no memory to check the answer";
+    const char *answer = t->answer_size == 0 ? "" : t->answer;
 
-    if (result->outcome != CHRONOS_OUTCOME_SUCCESS || !assertions_exist(&t->job.assertions) ||
-        (!t->answer_lost &&
-         assertions_hold(&t->job.assertions, t->answer_size == 0 ? "" : t->answer, t->answer_size, why, sizeof(why)))) {
+    if (result->outcome != CHRONOS_OUTCOME_SUCCESS ||
+        (!t->answer_lost && assertions_hold(&t->job.assertions, answer, t->answer_size, why, sizeof(why)) &&
+         answer_outputs_take(&t->job.outputs, answer, t->answer_size, why, sizeof(why)))) {
+        run_outputs_give(&t->job.outputs, result);
         return;
     }
     result->outcome = CHRONOS_OUTCOME_FAILED;

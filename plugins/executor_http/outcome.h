@@ -9,7 +9,7 @@
 void outcome_of_error(struct transfer *transfer, CURLcode code, struct chronos_result *result, char *message);
 void outcome_of_status(struct transfer *transfer, long status, struct chronos_result *result, char *message);
 /* Call it after outcome_of_status: changes a success to a failure if the content is not what the job expects. */
-void outcome_of_content(const struct transfer *transfer, long status, struct chronos_result *result, char *message);
+void outcome_of_content(struct transfer *transfer, long status, struct chronos_result *result, char *message);
 /* For a hop whose address, `transfer->denied`, may not be reached. */
 void outcome_of_denial(const struct transfer *transfer, struct chronos_result *result, char message[MESSAGE_SIZE]);
 /* For a request to a host that does not answer; see breaker.h. */

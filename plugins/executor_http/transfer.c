@@ -91,13 +91,13 @@ static bool will_redirect(const struct transfer *t, long status)
     return t->job.follow_redirects && t->has_location && is_redirect_status(status) && t->redirects < REDIRECTS_MAX;
 }
 
-/* Keeps the beginning of the content if the job has assertions. */
+/* Keeps the beginning of the content if the job has assertions or outputs. */
 static void keep_answer(struct transfer *t, const char *data, size_t size)
 {
     size_t room = t->answer_room == 0 ? 4096 : t->answer_room;
 
     size = size < ANSWER_CHECKED_MAX - t->answer_size ? size : ANSWER_CHECKED_MAX - t->answer_size;
-    if (!assertions_exist(&t->job.assertions) || t->answer_lost) {
+    if ((!assertions_exist(&t->job.assertions) && t->job.outputs.count == 0) || t->answer_lost) {
         return;
     }
     while (room <= t->answer_size + size) {

@@ -1,5 +1,5 @@
 file(GLOB plugin CONFIGURE_DEPENDS *.c common/*.c)
-chronos_plugin(executor_shell SOURCES ${plugin} USES Threads::Threads ${CMAKE_DL_LIBS})
+chronos_plugin(executor_shell SOURCES ${plugin} ../run_outputs.c USES Threads::Threads ${CMAKE_DL_LIBS})
 
 # The parent of all processes of jobs; the plugin finds it in its own directory. The service starts it too.
 file(GLOB guardian CONFIGURE_DEPENDS guardian/*.c common/*.c)

@@ -174,6 +174,8 @@ struct chronos_result outcome_of_refusal(const struct run *run, const struct gua
         (void)snprintf(message, MESSAGE_SIZE,
                        "cannot write the command to a file for \"%s\" in /run/chronos, /run, /tmp or /dev/shm: %s",
                        run->job.program, why);
+    } else if (report->stage == GUARDIAN_STAGE_OUTPUTS) {
+        (void)snprintf(message, MESSAGE_SIZE, "cannot make the file for outputs: %s", why);
     } else {
         (void)snprintf(message, MESSAGE_SIZE, "cannot start a process: %s", why);
     }

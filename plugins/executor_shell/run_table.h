@@ -32,6 +32,7 @@ struct run {
     pid_t pid;
     struct output_pipe pipes[2]; /* the second one only if the job separates its streams */
     struct run_output output;
+    int outputs_fd; /* see guardian_spec.has_outputs; -1: none */
 
     bool cancel_posted; /* it is in that list; the supervisor's lock protects this and the next two members */
     int32_t posted_reason;

@@ -12,6 +12,7 @@
 #include <chronos/plugin_context.h>
 #include <chronos/plugin_error.h>
 #include <chronos/plugin_time.h>
+#include <chronos/plugin_values.h>
 #include <chronos/secret_reference.h>
 
 #include "../run_params.h"
@@ -394,6 +395,19 @@ static void pack_events(struct packer *packer, const struct chronos_run *run)
     }
 }
 
+/* The guardian expects the variable for outputs at the end. */
+static void pack_values(struct packer *packer, const struct chronos_run *run)
+{
+    char name[PLUGIN_PARAMETER_VARIABLE_SIZE];
+
+    for (uint64_t i = 0; i < plugin_parameter_count(run); i++) {
+        pack_default(packer, run, plugin_parameter_variable(&run->parameters[i], name), run->parameters[i].value.data);
+    }
+    if (plugin_output_count(run) > 0) {
+        pack_variable(packer, OUTPUTS_VARIABLE, "");
+    }
+}
+
 /* `user` NULL: the guardian knows the user of the run, and adds HOME, USER and LOGNAME. */
 static void pack_environment(struct packer *packer, const struct shell_user *user, const struct chronos_run *run)
 {
@@ -424,10 +438,12 @@ static void pack_environment(struct packer *packer, const struct shell_user *use
     }
     pack_events(packer, run);
     for (uint32_t i = 0; i < run->n_params; i++) {
-        if (param_is(&run->params[i], "env")) {
+        if (param_is(&run->params[i], "env") &&
+            (plugin_output_count(run) == 0 || strcmp(run->params[i].key, OUTPUTS_VARIABLE) != 0)) {
             pack_variable(packer, run->params[i].key, param_text(&run->params[i]));
         }
     }
+    pack_values(packer, run);
 }
 
 static void pack_command_text(struct packer *packer, const char *text)
@@ -499,6 +515,7 @@ static size_t pack_spec(char *out, const struct view *view, const struct shell_n
     before = packer.strings;
     pack_environment(&packer, is_own ? &node->user : NULL, run);
     head.environment_count = packer.strings - before;
+    head.has_outputs = plugin_output_count(run) > 0;
     if (out != NULL) {
         memcpy(out, &head, sizeof(head));
     }
@@ -579,7 +596,9 @@ int32_t shell_job_init(struct shell_job *job, const struct shell_node *node, con
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for the command");
     }
     (void)pack_spec(made.spec, &view, node, run);
-    status = copy_input(&made, view.input, err);
+    status = run_outputs_init(&made.outputs, run)
+                 ? copy_input(&made, view.input, err)
+                 : plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for the command");
     if (status != CHRONOS_OK) {
         shell_job_deinit(&made);
         return status;
@@ -592,6 +611,7 @@ void shell_job_deinit(struct shell_job *job)
 {
     free(job->spec);
     free(job->stdin_text);
+    run_outputs_deinit(&job->outputs);
     *job = (struct shell_job){0};
 }
 

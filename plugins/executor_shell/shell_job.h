@@ -7,6 +7,7 @@
 
 #include <chronos/plugin.h>
 
+#include "../run_outputs.h"
 #include "run_as.h"
 #include "syslog_writer.h"
 
@@ -25,6 +26,7 @@ struct shell_job {
     size_t spec_size;
     char *stdin_text; /* NULL: /dev/null */
     size_t stdin_size;
+    struct run_outputs outputs;
     bool is_separate; /* option `streams` is "separate" */
     bool to_syslog;
     char name[SYSLOG_NAME_SIZE]; /* the job's name */

@@ -73,7 +73,11 @@ int spawn_files_open(struct spawn_files *files, struct run *run)
     if (job->stdin_text != NULL && !add(files, memory_file("chronos-stdin", job->stdin_text, job->stdin_size))) {
         return errno;
     }
-    return 0;
+    if (job->outputs.count > 0 && run->outputs_fd < 0 &&
+        (run->outputs_fd = memory_file("chronos-outputs", "", 0)) < 0) {
+        return errno;
+    }
+    return job->outputs.count == 0 || add(files, fcntl(run->outputs_fd, F_DUPFD_CLOEXEC, 0)) ? 0 : errno;
 }
 
 void spawn_files_close(struct spawn_files *files)

@@ -1,4 +1,4 @@
-/* Creates the descriptors for one spawn: the spec, the output pipes, the standard input. */
+/* Creates the descriptors for one spawn: the spec, the output pipes, the standard input, the file for outputs. */
 #ifndef EXECUTOR_SHELL_SPAWN_FILES_H
 #define EXECUTOR_SHELL_SPAWN_FILES_H
 
@@ -11,7 +11,7 @@ struct spawn_files {
 };
 
 /* Stores the read ends in run->pipes (non-blocking). 0, or an errno. Descriptors stay open after a failure too:
- * spawn_files_close closes those in `files`, the caller closes the pipes. */
+ * spawn_files_close closes those in `files`, the caller closes the pipes and run->outputs_fd. */
 int spawn_files_open(struct spawn_files *files, struct run *run);
 void spawn_files_close(struct spawn_files *files);
 

@@ -57,7 +57,7 @@ struct supervisor {
     uint32_t unanswered;     /* number of spawns without a report */
     bool send_blocked;
     bool cgroups_told, run_without_told; /* already logged */
-    char buffer[READ_SIZE];
+    char buffer[READ_SIZE + 1];
 };
 
 /* epoll's data points to these for events that do not belong to an output_pipe. */
@@ -144,11 +144,27 @@ static void finish_with(struct supervisor *s, struct run *run, int32_t outcome, 
     finish(s, run, &result);
 }
 
+static void add_outputs(struct supervisor *s, struct run *run, struct chronos_result *result, char *message)
+{
+    static_assert(sizeof(s->buffer) > OUTPUTS_FILE_MAX && (int)MESSAGE_SIZE >= (int)OUTPUTS_PROBLEM_SIZE, "they fit");
+    ssize_t size = pread(run->outputs_fd, s->buffer, sizeof(s->buffer), 0);
+
+    if (run_outputs_read(&run->job.outputs, s->buffer, size > 0 ? (size_t)size : 0, message)) {
+        run_outputs_give(&run->job.outputs, result);
+    } else {
+        result->outcome = CHRONOS_OUTCOME_FAILED;
+        result->message = message;
+    }
+}
+
 static void finish_exited(struct supervisor *s, struct run *run)
 {
     char message[MESSAGE_SIZE];
     struct chronos_result result = outcome_of_exit(run, message);
 
+    if (result.outcome == CHRONOS_OUTCOME_SUCCESS && run->outputs_fd >= 0) {
+        add_outputs(s, run, &result, message);
+    }
     finish(s, run, &result);
 }
 
@@ -164,7 +180,7 @@ static bool read_pipe(struct supervisor *s, struct output_pipe *pipe, size_t *re
         return false;
     }
     do {
-        got = read(pipe->fd, s->buffer, sizeof(s->buffer));
+        got = read(pipe->fd, s->buffer, READ_SIZE);
     } while (got < 0 && errno == EINTR);
     if (got > 0) {
         run_output_write(&pipe->run->output, pipe->stream, pipe->run->pid, s->buffer, (size_t)got);
@@ -581,6 +597,9 @@ static bool take_inbox(struct supervisor *s)
 
 static void free_run(struct run *run)
 {
+    if (run->outputs_fd >= 0) {
+        (void)close(run->outputs_fd);
+    }
     run_output_deinit(&run->output);
     shell_job_deinit(&run->job);
     free(run);
@@ -679,7 +698,7 @@ int32_t supervisor_start(struct supervisor *s, uint64_t token, struct shell_job 
                                       .is_separate = job->is_separate,
                                       .begun = -1};
     (void)snprintf(run->output.name, sizeof(run->output.name), "%s", job->name);
-    run->pipes[0].fd = run->pipes[1].fd = -1;
+    run->pipes[0].fd = run->pipes[1].fd = run->outputs_fd = -1;
     *job = (struct shell_job){0};
     (void)pthread_mutex_lock(&s->lock);
     run_table_add(&s->table, run);

@@ -12,7 +12,7 @@
 #include "hosts.h"
 #include "rows.h"
 
-enum { NS_PER_MS = 1000000, MS_PER_S = 1000, FLUSH_AT = 32 * 1024 };
+enum { NS_PER_MS = 1000000, MS_PER_S = 1000, FLUSH_AT = 32 * 1024, TYPE_BOOLEAN = 16 /* its OID */ };
 
 struct session {
     const struct sql_job *job;
@@ -257,8 +257,24 @@ static bool failed(struct session *s, const PGresult *result)
     return finish(s, strcmp(state, "57014") == 0 ? ended_early(s, primary) : CHRONOS_OUTCOME_FAILED, text);
 }
 
+/* A later statement replaces the values of an earlier one. NULL is no value. */
+static void take_outputs(struct session *s, const PGresult *first_row)
+{
+    for (int i = 0; i < PQnfields(first_row); i++) {
+        const char *name = PQfname(first_row, i), *value = PQgetvalue(first_row, 0, i);
+        if (PQftype(first_row, i) == TYPE_BOOLEAN) {
+            value = value[0] == 't' ? "true" : "false"; /* as JSON and most programs write it */
+        }
+        run_outputs_set(run_outputs_of(s->thread), name, strlen(name), PQgetisnull(first_row, 0, i) ? NULL : value,
+                        strlen(value));
+    }
+}
+
 static bool add_rows(struct session *s, const PGresult *result)
 {
+    if (!s->has_names && PQntuples(result) > 0 && run_outputs_of(s->thread)->count > 0) {
+        take_outputs(s, result);
+    }
     bool fits = s->has_names || rows_add_names(&s->text, result);
 
     s->has_names = true;

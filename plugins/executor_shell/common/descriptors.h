@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-enum { DESCRIPTORS_MAX = 4 };
+enum { DESCRIPTORS_MAX = 5 };
 
 /* Sends one complete message, or returns -1 with errno. `flags` as for send(2); a closed peer causes no signal. */
 ssize_t descriptors_send(int socket, const void *data, size_t size, int flags, const int *fds, size_t fd_count);

@@ -19,7 +19,7 @@ enum {
     GUARDIAN_REPORTS_MAX = 16,   /* in one message */
     GUARDIAN_SPEC_MAX = 4 << 20, /* bytes of one spec; a job document has at most 256 KiB */
     GUARDIAN_SPEC_SHORT = 8192,  /* a longer spec is sent as a file */
-    GUARDIAN_SPAWN_FDS_MAX = 4   /* stdout, stderr, stdin if there is one, and the file of a long spec */
+    GUARDIAN_SPAWN_FDS_MAX = 5   /* the file of a long spec, stdout, stderr, stdin, and the file for outputs */
 };
 
 enum guardian_request_kind {
@@ -48,6 +48,9 @@ struct guardian_spec {
     struct run_limits limits;
     uint64_t open_files;                       /* soft limit, unless `limits` has one; 0: as the guardian */
     uint64_t ignored_signals, blocked_signals; /* bit n - 1 is signal n */
+    /* 1: the last descriptor is a memory file, which gets the content of $CHRONOS_OUTPUTS before EXITED. That variable
+     * replaces the last one of the environment. */
+    uint64_t has_outputs;
 };
 
 enum { GUARDIAN_NICE_KEEP = 100 };
@@ -70,7 +73,8 @@ enum guardian_stage {
     GUARDIAN_STAGE_USER_FIND = 7, /* ENOENT: no such user; EACCES: the user is not allowed */
     GUARDIAN_STAGE_GROUP = 8,     /* ENOENT: no such group; EACCES: the user is not in it */
     GUARDIAN_STAGE_NICE = 9,
-    GUARDIAN_STAGE_COMMAND = 10 /* writing the file for the interpreter */
+    GUARDIAN_STAGE_COMMAND = 10, /* writing the file for the interpreter */
+    GUARDIAN_STAGE_OUTPUTS = 11
 };
 
 struct guardian_report {
@@ -90,7 +94,7 @@ struct guardian_report {
 };
 
 static_assert(sizeof(struct guardian_request) == 16, "guardian_request has no padding");
-static_assert(sizeof(struct guardian_spec) == 72, "guardian_spec has no padding");
+static_assert(sizeof(struct guardian_spec) == 80, "guardian_spec has no padding");
 static_assert(sizeof(struct guardian_report) == 48, "guardian_report has no padding");
 
 #endif

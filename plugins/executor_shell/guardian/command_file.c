@@ -71,7 +71,7 @@ static int open_folder(void)
 
 /* The name has a number, because the file of a failed start may still exist when the same attempt is tried again. -1
  * with errno. */
-static int open_file(const char *name, char **ret_path)
+static int open_file(const char *name, mode_t mode, char **ret_path)
 {
     static unsigned count;
     int parent = open_folder(), fd = -1;
@@ -83,7 +83,7 @@ static int open_file(const char *name, char **ret_path)
         *ret_path = NULL;
         errno = ENOMEM;
     } else {
-        fd = openat(parent, *ret_path + strlen(folder) + 1, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0555);
+        fd = openat(parent, *ret_path + strlen(folder) + 1, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     }
     int saved = errno;
     (void)close(parent);
@@ -91,16 +91,16 @@ static int open_file(const char *name, char **ret_path)
     return fd;
 }
 
-int command_file_make(const char *name, const char *text, char **ret_path)
+static int make_file(const char *name, const char *text, mode_t mode, char **ret_path)
 {
     char *path = NULL;
-    int fd = open_file(name, &path), failed = fd < 0 ? errno : 0;
+    int fd = open_file(name, mode, &path), failed = fd < 0 ? errno : 0;
 
     if (failed == ENOENT) {
         free(path);
         path = NULL;
         failed = make_folder();
-        fd = failed == 0 ? open_file(name, &path) : -1;
+        fd = failed == 0 ? open_file(name, mode, &path) : -1;
         failed = failed == 0 && fd < 0 ? errno : failed;
     }
     if (failed != 0) {
@@ -115,6 +115,16 @@ int command_file_make(const char *name, const char *text, char **ret_path)
     }
     *ret_path = path;
     return 0;
+}
+
+int command_file_make(const char *name, const char *text, char **ret_path)
+{
+    return make_file(name, text, 0555, ret_path);
+}
+
+int command_file_make_private(const char *name, char **ret_path)
+{
+    return make_file(name, "", 0600, ret_path);
 }
 
 void command_file_remove(char *path)

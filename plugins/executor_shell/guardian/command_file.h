@@ -7,7 +7,8 @@
 /* 0 and the path, which the caller passes to command_file_remove, or an errno. `name` identifies the run. Every user
  * can read the file. */
 int command_file_make(const char *name, const char *text, char **ret_path);
-void command_file_remove(char *path); /* accepts NULL */
+int command_file_make_private(const char *name, char **ret_path); /* the same, empty, and only for this user */
+void command_file_remove(char *path);                             /* accepts NULL */
 /* Removes the directory, which must be empty. */
 void command_files_end(void);
 

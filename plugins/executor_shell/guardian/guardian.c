@@ -29,6 +29,7 @@
 #include "../common/descriptors.h"
 #include "../common/guardian_protocol.h"
 #include "command_file.h"
+#include "outputs_file.h"
 #include "run_cgroup.h"
 #include "run_child.h"
 #include "run_spec.h"
@@ -48,6 +49,7 @@ struct child {
     int cgroup_errno;   /* why it has no cgroup */
     unsigned limit_met; /* 0, or RUN_LIMIT_CPU: it was killed because of that limit */
     char *command_file; /* NULL: no file */
+    struct outputs_file outputs;
     bool refused;
     bool signalled;
 };
@@ -225,6 +227,24 @@ static int write_command(struct run_spec *spec, struct child *child)
     return failed;
 }
 
+/* 0, or an errno. */
+static int make_outputs(struct run_spec *spec, struct child *child, int copy)
+{
+    int failed = spec->head.environment_count > 0 ? outputs_file_make(&child->outputs, spec->cgroup, copy) : EINVAL;
+
+    if (failed == 0) {
+        spec->outputs = child->outputs.path;
+        spec->envp[spec->head.environment_count - 1] = child->outputs.variable;
+    }
+    return failed;
+}
+
+static void end_files(struct child *child)
+{
+    command_file_remove(child->command_file);
+    outputs_file_end(&child->outputs);
+}
+
 /* `text`: the spec; NULL: it is in the first descriptor. */
 static void spawn(uint64_t token, const char *text, size_t size, const int *fds, size_t fd_count)
 {
@@ -240,6 +260,10 @@ static void spawn(uint64_t token, const char *text, size_t size, const int *fds,
         failed = write_command(&spec, &child);
         stage = failed != 0 ? GUARDIAN_STAGE_COMMAND : stage;
     }
+    if (failed == 0 && spec.head.has_outputs != 0) {
+        failed = fd_count > file_count + 2 ? make_outputs(&spec, &child, fds[--fd_count]) : EMFILE;
+        stage = failed != 0 ? GUARDIAN_STAGE_OUTPUTS : stage;
+    }
     if (failed == 0) {
         child.cgroup_errno = run_cgroup_make(&child.cgroup, spec.cgroup, &spec.head.limits);
         spec.limits_held = run_cgroup_limit(&child.cgroup, &spec.head.limits);
@@ -247,11 +271,11 @@ static void spawn(uint64_t token, const char *text, size_t size, const int *fds,
         run_cgroup_close(&child.cgroup);
         if (failed != 0) {
             run_cgroup_end(&child.cgroup, true);
-            command_file_remove(child.command_file);
         }
     }
     run_spec_free(&spec);
     if (failed != 0) {
+        end_files(&child);
         report_refused(token, stage, failed);
     }
 }
@@ -344,7 +368,7 @@ static void bury(size_t index, const siginfo_t *info)
         tell_limit(&child, &used, &message);
     }
     run_cgroup_end(&child.cgroup, child.signalled || child.limit_met != 0);
-    command_file_remove(child.command_file);
+    end_files(&child);
     children[index] = children[--child_count];
     if (!child.refused) {
         report(&message);
@@ -381,7 +405,7 @@ static void kill_everything(void)
 
     for (size_t i = 0; i < child_count; i++) {
         run_cgroup_signal(&children[i].cgroup, children[i].pid, SIGKILL);
-        command_file_remove(children[i].command_file);
+        end_files(&children[i]);
     }
     run_cgroups_release();
     command_files_end();

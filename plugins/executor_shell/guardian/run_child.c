@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "../common/capabilities.h"
+#include "outputs_file.h"
 
 enum { PATH_SIZE = 4096, SIGNALS_MAX = 64 };
 
@@ -161,6 +162,10 @@ _Noreturn void run_child_main(struct run_spec *spec, const struct run_start *sta
     (void)setpgid(0, 0); /* parent and child both call it, because either may run first */
     const struct jobs_user *user = child_find_user(spec, start);
     child_set_limits(spec, start);
+    int failed = spec->outputs != NULL && user != NULL ? outputs_file_grant(spec->outputs, user->uid) : 0;
+    if (failed != 0) {
+        child_fail(start, GUARDIAN_STAGE_OUTPUTS, failed);
+    }
     child_become_user(start, user);
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* after the change of the user, which resets it */
     if (getppid() != start->guardian) {     /* the guardian died before the line above */

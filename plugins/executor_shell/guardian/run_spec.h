@@ -9,6 +9,7 @@
 struct run_spec {
     char *text; /* memory of the strings */
     const char *cwd, *user, *group, *cgroup, *command;
+    const char *outputs; /* path of $CHRONOS_OUTPUTS; NULL: none */
     char **argv, **envp;
     struct guardian_spec head;
     unsigned limits_held; /* applied by the run's cgroup to all processes together */

@@ -1,0 +1,38 @@
+/* For executors: collects the outputs that a job declares, for the attributes of its result. */
+#ifndef PLUGINS_RUN_OUTPUTS_H
+#define PLUGINS_RUN_OUTPUTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include <chronos/executor.h>
+
+#define OUTPUTS_VARIABLE "CHRONOS_OUTPUTS"
+enum { OUTPUTS_FILE_MAX = 64 * 1024, OUTPUTS_PROBLEM_SIZE = 160 };
+
+struct run_output_value {
+    char *name, *source; /* see chronos_run.outputs */
+    char *value;         /* NULL: not set */
+    size_t size;
+};
+
+struct run_outputs {
+    size_t count; /* 0: the job declares none, and nothing is allocated */
+    struct run_output_value *items;
+    struct chronos_kv *attributes;
+};
+
+/* False: out of memory. Call run_outputs_deinit in every case. */
+bool run_outputs_init(struct run_outputs *outputs, const struct chronos_run *run);
+void run_outputs_deinit(struct run_outputs *outputs); /* accepts a zeroed one */
+
+/* Replaces the value; no effect for a name that is not declared. `value` NULL unsets it, as a lack of memory does: the
+ * host then fails the attempt. Cuts a value behind the size that the host refuses. */
+void run_outputs_set(struct run_outputs *outputs, const char *name, size_t name_size, const char *value, size_t size);
+/* Reads the file $CHRONOS_OUTPUTS: lines "name=value", and "name<<END" before several lines that end at the line "END".
+ * Accepts a byte order mark, CRLF and empty lines. False: `problem` says what is wrong, without a value. */
+bool run_outputs_read(struct run_outputs *outputs, const char *text, size_t size, char problem[OUTPUTS_PROBLEM_SIZE]);
+/* Sets the attributes of the result, which borrows them. */
+void run_outputs_give(const struct run_outputs *outputs, struct chronos_result *result);
+
+#endif
