@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/limits.h"
+#include "execute/run_values.h"
 
 enum { FLAG_ON_ALL = 1, FLAG_OUTLIVES_LEASE = 2 };
 
@@ -40,6 +41,8 @@ void run_assignment_encode(const struct run_assignment *a, struct buffer *out)
     put_blob(out, a->config.data, a->config.size);
     put_blob(out, a->overrides.data, a->overrides.size);
     put_blob(out, a->variables.data, a->variables.size);
+    put_blob(out, a->values.data, a->values.size);
+    buffer_append(out, a->round.bytes, sizeof a->round.bytes);
 }
 
 static bool are_variables(struct bytes variables)
@@ -61,7 +64,8 @@ static bool is_valid(const struct run_assignment *a)
     return a->attempt > 0 && a->executor[0] != '\0' && a->scheduled_ms >= -TIME_MAX_MS &&
            a->scheduled_ms <= TIME_MAX_MS && is_duration(a->timeout_ms) && is_duration(a->grace_ms) &&
            is_duration(a->lease_grace_ms) && a->replicated_output_bytes <= REPLICATED_OUTPUT_MAX &&
-           a->captured_output_bytes <= CAPTURED_OUTPUT_MAX && are_variables(a->variables);
+           a->captured_output_bytes <= CAPTURED_OUTPUT_MAX && are_variables(a->variables) &&
+           run_values_are_valid(a->values);
 }
 
 enum status run_assignment_decode(struct bytes encoded, struct run_assignment *ret, struct error *err)
@@ -93,6 +97,8 @@ enum status run_assignment_decode(struct bytes encoded, struct run_assignment *r
     a.config = take_blob(&r);
     a.overrides = take_blob(&r);
     a.variables = take_blob(&r);
+    a.values = take_blob(&r);
+    take_raw(&r, a.round.bytes, sizeof a.round.bytes);
     if (r.failed || encoded.size > RUN_ASSIGNMENT_MAX || !is_valid(&a))
         return error_set(err, STATUS_INVALID, "the assignment of a run is damaged");
     *ret = a;

@@ -13,6 +13,7 @@ enum {
 
 struct run_assignment {
     struct id execution, job_id;
+    struct id round;                /* zero: the run begins it */
     uint32_t attempt, max_attempts; /* from 1 */
     uint32_t job_version;
     enum run_trigger trigger;
@@ -34,6 +35,7 @@ struct run_assignment {
     struct bytes config;    /* a JSON object */
     struct bytes overrides; /* a JSON merge patch; size 0: none */
     struct bytes variables; /* see run_assignment_add_variable */
+    struct bytes values;    /* see run_values.h */
 };
 
 /* The values are part of the encoding. */

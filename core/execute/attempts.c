@@ -10,6 +10,7 @@
 
 #include "base/limits.h"
 #include "execute/progress.h"
+#include "execute/run_values.h"
 
 /* A token has a generation, which always increases, and the index in the table, so it never repeats. */
 enum { SLOT_BITS = 20, FIRST_CAPACITY = 64, NS_PER_MS = 1000000 };
@@ -51,6 +52,8 @@ static void free_attempt(struct attempt *attempt)
     free(attempt->overrides);
     cJSON_Delete(attempt->command);
     buffer_deinit(&attempt->variables);
+    buffer_deinit(&attempt->values);
+    buffer_deinit(&attempt->outputs);
     buffer_deinit(&attempt->found);
     free(attempt->context);
     free(attempt->progress);
@@ -118,6 +121,7 @@ static struct attempt *copy_run(const struct open_run *run)
         return NULL;
     attempt->execution = run->execution;
     attempt->job_id = run->job;
+    attempt->round = run->extras.round;
     attempt->number = run->attempt;
     attempt->job_version = run->job_version;
     attempt->trigger = run->trigger;
@@ -464,6 +468,7 @@ struct outlet {
     struct masker *masker;
     struct capture *capture;
     enum run_trigger trigger;
+    bool has_values;
     bool is_whole; /* the output has ended by itself, so its end is no beginning of a secret */
 };
 
@@ -472,7 +477,8 @@ static struct outlet outlet_of(const struct attempt *attempt)
 {
     return (struct outlet){.masker = attempt->called ? masker_ref(attempt->masker) : NULL,
                            .capture = attempt->capture != NULL ? capture_ref(attempt->capture) : NULL,
-                           .trigger = attempt->trigger};
+                           .trigger = attempt->trigger,
+                           .has_values = attempt->called && attempt->values.size > 0};
 }
 
 static struct outlet find_outlet(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token)
@@ -539,16 +545,43 @@ struct capture *attempts_close_capture(struct attempts *attempts, const struct a
 
 /* --- calls of the executor --- */
 
+/* Works on a copy of the declarations: the masker has a lock, and a second completion may free the attempt. */
+static enum status take_outputs(struct attempts *attempts, uint64_t token, const struct chronos_result *result,
+                                struct masker *masker, struct buffer *out, struct error *err)
+{
+    struct buffer declared;
+    buffer_init(&declared, RUN_VALUES_MAX);
+    lock(attempts);
+    const struct attempt *attempt = at(attempts, token);
+    if (attempt != NULL) {
+        const struct bytes list = run_values_of(buffer_bytes(&attempt->values)).declared;
+        buffer_append(&declared, list.data, list.size);
+    }
+    unlock(attempts);
+    enum status status = declared.failed == STATUS_OK
+                             ? run_values_take_outputs(buffer_bytes(&declared), result, masker, out, err)
+                             : error_set(err, STATUS_NO_MEMORY, "out of memory for the outputs");
+    buffer_deinit(&declared);
+    return status;
+}
+
 int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
                           const struct chronos_result *result)
 {
     uint64_t now = now_ns(attempts);
     int32_t code = CHRONOS_MISUSE; /* completed before, never started, or of another instance */
     char masked[ERROR_TEXT_SIZE];
+    struct buffer outputs = {.size = 0};
+    struct error err;
     struct outlet outlet = find_outlet(attempts, dispatcher, token);
     outlet.is_whole = chronos_output_is_whole(result);
     close_outlet(attempts, &outlet); /* here, so that the loop has no work with long output */
-    mask_message(outlet.masker, outlet.trigger, result->message != NULL ? result->message : "", masked);
+    const bool lacks_outputs = outlet.has_values && result->outcome == CHRONOS_OUTCOME_SUCCESS &&
+                               take_outputs(attempts, token, result, outlet.masker, &outputs, &err) != STATUS_OK;
+    if (lacks_outputs)
+        copy_message(masked, err.message);
+    else
+        mask_message(outlet.masker, outlet.trigger, result->message != NULL ? result->message : "", masked);
     outlet_deinit(&outlet);
     lock(attempts);
     struct attempt *attempt = at(attempts, token);
@@ -558,12 +591,17 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
         attempt->ended_ns = now;
         if (code == CHRONOS_OK) {
             attempt->result = *result;
+            attempt->result.outcome = lacks_outputs ? CHRONOS_OUTCOME_FAILED : result->outcome;
             attempt->result.message = NULL;
+            attempt->result.attributes = NULL;
+            attempt->outputs = outputs;
             copy_message(attempt->message, masked);
         }
         post(attempts, attempt);
     }
     unlock(attempts);
+    if (code != CHRONOS_OK)
+        buffer_deinit(&outputs);
     return code;
 }
 

@@ -32,6 +32,7 @@ enum attempt_phase {
 struct attempt {
     uint64_t token;
     struct id execution, job_id;
+    struct id round; /* zero: the run begins it */
     uint32_t number;
     uint32_t job_version;
     enum run_trigger trigger;
@@ -48,6 +49,7 @@ struct attempt {
     char *progress;                /* of the earlier attempts of a notification (progress.h); NULL: none */
     struct cJSON *command;         /* for node_sandbox_explain, after start() has returned; NULL: none */
     struct buffer variables;       /* rows of variables_take, until start() has returned */
+    struct buffer values;          /* see run_values.h */
     struct dispatcher *dispatcher; /* NULL: no dispatcher had it */
     struct job *job;               /* a reference until start() has returned; NULL: none */
     int64_t timeout_ms;            /* 0: none */
@@ -103,6 +105,7 @@ struct attempt {
     uint64_t started_ns, ended_ns;
     struct chronos_result result; /* its `message` is the next field */
     char message[ERROR_TEXT_SIZE];
+    struct buffer outputs;   /* of a success: a list of values */
     struct capture *capture; /* NULL: no output yet */
 };
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include <chronos/ext/draft/reattach.h>
+#include <chronos/plugin_error.h>
 
 #include "base/limits.h"
 #include "base/logging.h"
@@ -14,6 +15,7 @@
 #include "execute/crash_notes.h"
 #include "execute/params.h"
 #include "execute/progress.h"
+#include "execute/run_values.h"
 
 /* The end of an isolated plugin has the deadline of the call, and some time to collect its processes. */
 enum { FREE_WAIT_MS = 5000, DESTROY_WAIT_MS = 8000, NS_PER_MS = 1000000 };
@@ -107,6 +109,18 @@ static int32_t start_noted(const struct dispatcher *dispatcher, const struct att
     return code;
 }
 
+static int32_t start_with_values(const struct dispatcher *dispatcher, const struct attempt *attempt,
+                                 struct chronos_run *run, struct chronos_error *err)
+{
+    const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
+    struct chronos_kv *pairs;
+    if (!run_values_give(&values, run, &pairs))
+        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
+    const int32_t code = start_noted(dispatcher, attempt, run, err);
+    free(pairs);
+    return code;
+}
+
 static void discard(const struct dispatcher *dispatcher, uint32_t version, struct bytes data)
 {
     const struct chronos_bytes bytes = {data.data, data.size};
@@ -146,7 +160,7 @@ static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
     env.run.places = attempt->places;
     struct chronos_error from = {.struct_size = sizeof from};
     attempts_call_begins(attempts, attempt);
-    int32_t code = start_noted(dispatcher, attempt, &env.run, &from);
+    int32_t code = start_with_values(dispatcher, attempt, &env.run, &from);
     if (code == CHRONOS_OK) {
         attempts_call_ended(attempts, attempt); /* the attempt may be freed from here on */
     } else if (attempt->is_found || (code == CHRONOS_SHUTDOWN && dispatcher->config.component->isolated != NULL)) {

@@ -2,11 +2,16 @@
 
 #include <stdlib.h>
 
+#include "values/params.h"
+
 void job_unref(struct job *job)
 {
     if (job == NULL || --job->references > 0)
         return;
     cJSON_Delete(job->document);
     buffer_deinit(&job->variables);
+    buffer_deinit(&job->outputs);
+    buffer_deinit(&job->skip_exit_codes);
+    params_free(job->params);
     free(job);
 }

@@ -5,15 +5,20 @@
 #include "base/json.h"
 #include "state/rows/record.h"
 
+struct params;
+
 struct job {
     struct {
         uint64_t serial, version;
     } key;
-    cJSON *document;         /* has `config`, and perhaps more */
-    const cJSON *config;     /* NULL: none */
-    const cJSON *tags;       /* NULL: none */
-    const char *name;        /* of this version; NULL in a trial */
-    struct buffer variables; /* names, see variables_find */
+    cJSON *document;                        /* has `config`, and perhaps more */
+    const cJSON *config;                    /* NULL: none */
+    const cJSON *tags;                      /* NULL: none */
+    const char *name;                       /* of this version; NULL in a trial */
+    struct buffer variables;                /* names, see variables_find */
+    struct params *params;                  /* the declared ones; NULL: none */
+    struct buffer outputs, skip_exit_codes; /* as in struct run_values */
+    bool has_references;                    /* to parameters or outputs, live or not */
     char executor[EXECUTOR_TEXT_SIZE];
     int64_t timeout_ms; /* 0: none */
     uint32_t max_attempts;

@@ -256,3 +256,17 @@ void masker_clean(struct masker *masker, char *text, size_t capacity)
     memcpy(text, masked, size);
     buffer_deinit(&out);
 }
+
+bool masker_finds(struct masker *masker, struct bytes text)
+{
+    struct text_state state = {0, 0};
+    bool is_found = false;
+    if (masker == NULL)
+        return false;
+    (void)pthread_mutex_lock(&masker->lock);
+    for (size_t at = 0; at < text.size && !is_found; at++)
+        is_found = text_set_step(&masker->secrets, &state, ((const uint8_t *)text.data)[at]) != 0;
+    is_found = is_found || masker->secrets.failed != STATUS_OK;
+    (void)pthread_mutex_unlock(&masker->lock);
+    return is_found;
+}

@@ -26,6 +26,9 @@ void masker_note_limit(struct masker *masker);
 /* Appends what it has held back. `is_cut`: the writer may not have finished. */
 void masker_end(struct masker *masker, uint32_t stream, bool is_cut, struct buffer *out);
 
+/* True if the text has a whole secret, or without memory. `masker` may be NULL. */
+bool masker_finds(struct masker *masker, struct bytes text);
+
 /* Masks a message in place, and cuts it to `capacity` with its NUL. A message may have cut a value at its end, or
  * before a quote, "..." or " (". `masker` may be NULL. */
 void masker_clean(struct masker *masker, char *text, size_t capacity);

@@ -7,7 +7,9 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "execute/json_references.h"
+#include "execute/run_values.h"
 #include "execute/secret_forms.h"
+#include "options/value_places.h"
 
 /* --- overrides --- */
 
@@ -128,6 +130,7 @@ static enum status resolve_json(const struct plugin_schema *schema, const struct
 /* A resolver that notes the secrets among its values. */
 struct collecting {
     struct variables variables;
+    struct run_values values;
     const cJSON *config;
     struct text_set secrets;
 };
@@ -150,6 +153,22 @@ static enum status resolve_collecting(void *arg, const char *kind, const char *n
     return status;
 }
 
+static const char *find_value(void *arg, const struct value_reference *reference, bool *ret_is_json)
+{
+    return run_values_find(&((struct collecting *)arg)->values, reference, ret_is_json);
+}
+
+static void keep_problem(void *err, const char *field, const char *message)
+{
+    (void)error_set(err, STATUS_INVALID, "%s: %s", field + 1, message);
+}
+
+/* The job may have been saved before its references became live. */
+static enum status check_places(const struct plugin_schema *schema, const cJSON *config, struct error *err)
+{
+    return plugin_schema_check_places(schema, config, keep_problem, NULL, err) == 0 ? STATUS_OK : STATUS_INVALID;
+}
+
 static void wipe_texts(cJSON *value)
 {
     cJSON *member;
@@ -162,13 +181,15 @@ static void wipe_texts(cJSON *value)
 static enum status resolve_all(const struct plugin_schema *schema, const struct attempt *attempt, struct collecting *c,
                                struct plugin_params *ret, struct error *err)
 {
-    const struct plugin_secret_resolver resolver = {.resolve = resolve_collecting, .arg = c};
+    const struct plugin_secret_resolver resolver = {
+        .resolve = resolve_collecting, .arg = c, .find_value = c->values.are_references_live ? find_value : NULL};
     cJSON *merged = NULL;
     if (attempt->overrides != NULL && overridden(attempt, &merged, err) != STATUS_OK)
         return err->code;
     c->config = merged != NULL ? merged : attempt->job->config;
     plugin_schema_secrets(schema, c->config, collect, &c->secrets);
-    enum status status = resolve_json(schema, attempt, &resolver, &merged, err);
+    enum status status = resolver.find_value != NULL ? check_places(schema, c->config, err)
+                                                     : resolve_json(schema, attempt, &resolver, &merged, err);
     if (status == STATUS_OK)
         status = plugin_schema_params(schema, PLUGIN_SCOPE_JOB, merged != NULL ? merged : attempt->job->config,
                                       &resolver, ret, err);
@@ -180,7 +201,8 @@ static enum status resolve_all(const struct plugin_schema *schema, const struct 
 enum status run_params(const struct plugin_component *component, struct attempt *attempt, const struct keyring *keys,
                        struct plugin_params *ret, struct error *err)
 {
-    struct collecting c = {.variables = {.rows = buffer_bytes(&attempt->variables), .keys = keys}};
+    struct collecting c = {.variables = {.rows = buffer_bytes(&attempt->variables), .keys = keys},
+                           .values = run_values_of(buffer_bytes(&attempt->values))};
     struct plugin_params params = {.count = 0};
     struct masker *masker = NULL;
     enum status status = resolve_all(component->schema, attempt, &c, &params, err);
@@ -227,7 +249,8 @@ void run_environment_fill(struct run_environment *ret, const struct attempt *att
     id_format(JOB_ID_PREFIX, &attempt->job_id, ret->job_id);
     id_format(EXECUTION_ID_PREFIX, &attempt->execution, ret->execution_id);
     write_idempotency_key(ret, attempt, node_id);
-    trace_parent_write(&attempt->execution, attempt->number, trace_is_sampled(&attempt->execution, sample_rate),
+    const struct id *round = id_is_zero(&attempt->round) ? &attempt->execution : &attempt->round;
+    trace_parent_write(round, &attempt->execution, attempt->number, trace_is_sampled(round, sample_rate),
                        ret->traceparent);
     ret->run = (struct chronos_run){
         .struct_size = sizeof ret->run,
@@ -250,5 +273,7 @@ void run_environment_fill(struct run_environment *ret, const struct attempt *att
         .context = message->items,
         .n_context = message->count,
         .fencing_number = attempt->fencing_number,
+        .inserted = params->inserted,
+        .n_inserted = params->inserted_count,
     };
 }

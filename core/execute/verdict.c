@@ -6,6 +6,7 @@
 #include "base/logging.h"
 #include "execute/dispatcher.h"
 #include "execute/progress.h"
+#include "execute/run_values.h"
 
 enum { NS_PER_MS = 1000000 };
 
@@ -43,11 +44,27 @@ static void say_lost(struct attempt *attempt)
              LOG_STRING("plugin", component->plugin_name), LOG_STRING("function", "complete"));
 }
 
+/* The process must have ended by itself. */
+static bool skips_rest(const struct attempt *attempt)
+{
+    const struct chronos_result *result = &attempt->result;
+    const struct bytes codes = run_values_of(buffer_bytes(&attempt->values)).skip_exit_codes;
+    return codes.size > 0 && result->exit_code >= 0 && result->exit_code <= UINT8_MAX && result->term_signal == 0 &&
+           (result->outcome == CHRONOS_OUTCOME_SUCCESS || result->outcome == CHRONOS_OUTCOME_FAILED) &&
+           memchr(codes.data, result->exit_code, codes.size) != NULL;
+}
+
 /* Combines the executor's result with what it was asked to do. A success stays one, even if a cancel was in flight. */
 static void judge(struct attempt *attempt)
 {
     struct run_report *report = &attempt->report;
     report->outcome = outcome_of(attempt->result.outcome);
+    report->outputs = buffer_bytes(&attempt->outputs);
+    if (skips_rest(attempt)) {
+        report->outcome = RUN_SUCCESS;
+        report->reason = REASON_SKIPS_REST;
+        attempt->message[0] = '\0';
+    }
     if (report->outcome == RUN_SUCCESS)
         return;
     if (attempt->cancel == REASON_TIMEOUT) {

@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "transport/frame.h"
+#include "state/rows/values.h"
 
 enum field_kind { FIELD_END, FIELD_NUMBER, FIELD_BOOL, FIELD_RAW, FIELD_TEXT, FIELD_BYTES };
 
@@ -86,6 +87,7 @@ static const struct field report_fields[] = {
     FIELD(BOOL, link_report, is_backlog),
     FIELD(BOOL, link_report, has_more),
     FIELD(NUMBER, link_report, after_ms),
+    FIELD(BYTES, link_report, report.outputs),
     {0},
 };
 static const struct field range_fields[] = {
@@ -326,7 +328,8 @@ static bool is_report(const struct run_report *report)
     return (report->kind == REPORT_STARTED || report->kind == REPORT_FINISHED || report->kind == REPORT_RELEASED) &&
            is_time(report->started_ms) && is_time(report->duration_ms) && is_time(report->retry_after_ms) &&
            report->error.size <= RUN_ERROR_MAX &&
-           report->output_head.size + report->output_tail.size <= REPLICATED_OUTPUT_MAX;
+           report->output_head.size + report->output_tail.size <= REPLICATED_OUTPUT_MAX &&
+           report->outputs.size <= RUN_OUTPUTS_BYTES_MAX && values_is_valid(report->outputs);
 }
 
 static bool is_range(const struct link_range *range)
@@ -351,7 +354,7 @@ static bool is_in_range(const struct link_message *m)
         return m->output.data.size <= LINK_OUTPUT_PIECE_MAX && m->output.offset <= INT32_MAX;
     case LINK_REPORT:
         return is_report(&m->report.report) && is_time(m->report.due_ms) && is_time(m->report.after_ms) &&
-               is_time(m->report.retry_at_ms);
+               is_time(m->report.retry_at_ms) && (m->report.due_ms == 0 || m->report.report.outputs.size == 0);
     case LINK_RANGE:
         return is_range(&m->range);
     case LINK_COPY:

@@ -3,9 +3,10 @@
 #include <string.h>
 
 #include "run/run_internal.h"
+#include "run/values.h"
 #include "run/variables.h"
 
-enum { FIXED_FIELDS_MAX = 1024 }; /* encoded bytes of all but config, overrides and variables */
+enum { FIXED_FIELDS_MAX = 1024 }; /* encoded bytes of all but config, overrides, variables and values */
 static_assert((int)TEAM_USER_SIZE == (int)RUN_ASSIGNMENT_USER_SIZE, "the user fits");
 
 void runner_assignment_release(struct buffer *memory)
@@ -20,6 +21,7 @@ static struct run_assignment describe(const struct runner *runner, const struct 
 {
     struct run_assignment assignment = {.execution = run->execution,
                                         .job_id = run->job,
+                                        .round = run->extras.round,
                                         .max_attempts = job->max_attempts,
                                         .job_version = run->job_version,
                                         .trigger = run->trigger,
@@ -55,22 +57,37 @@ static enum status add_variables(struct runner *runner, const struct job *job, s
     return status;
 }
 
-static enum status add_texts(struct runner *runner, const struct job *job, struct bytes overrides,
+static enum status add_values(struct runner *runner, const struct job *job, const struct open_run *run,
+                              struct buffer *out, struct error *err)
+{
+    struct buffer values;
+    enum status status = values_take(cluster_state(runner->cluster), job, run, &values, err);
+    buffer_append(out, values.data, values.size);
+    buffer_deinit(&values);
+    return status;
+}
+
+static enum status add_texts(struct runner *runner, const struct job *job, const struct open_run *run,
                              struct run_assignment *assignment, struct buffer *memory, struct error *err)
 {
+    const struct bytes overrides = run->overrides;
     if (job->config != NULL)
         json_print(memory, job->config);
     else
         buffer_append_string(memory, "{}");
     const size_t config_size = memory->size;
     buffer_append(memory, overrides.data, overrides.size);
+    const size_t values_at = memory->size;
+    if (add_values(runner, job, run, memory, err) != STATUS_OK)
+        return err->code;
     const size_t variables_at = memory->size;
     if (add_variables(runner, job, overrides, memory, err) != STATUS_OK)
         return err->code;
     if (memory->failed != STATUS_OK)
-        return error_set(err, memory->failed, "config and variables of a run on a host must fit into 1 MiB");
+        return error_set(err, memory->failed, "config, values and variables of a run on a host must fit into 1 MiB");
     assignment->config = (struct bytes){memory->data, config_size};
     assignment->overrides = (struct bytes){memory->data + config_size, overrides.size};
+    assignment->values = (struct bytes){memory->data + values_at, variables_at - values_at};
     assignment->variables = (struct bytes){memory->data + variables_at, memory->size - variables_at};
     return STATUS_OK;
 }
@@ -88,7 +105,7 @@ enum status runner_assignment(struct runner *runner, const struct open_run *run,
     if (status == STATUS_OK) {
         struct run_assignment assignment = describe(runner, run, job, team);
         assignment.attempt = attempt;
-        status = add_texts(runner, job, run->overrides, &assignment, memory, err);
+        status = add_texts(runner, job, run, &assignment, memory, err);
         if (status == STATUS_OK)
             *ret = assignment;
     }

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "run/values.h"
 #include "run/variables.h"
 
 void job_cache_init(struct job_cache *cache)
@@ -114,6 +115,8 @@ static enum status read_document(struct job *job, struct bytes text, const struc
     job->outlives_lease = read_outlives_lease(job->document);
     job->text_bytes = sizeof *job + text.size;
     job->name = "";
+    if (values_read_job(job, text, err) != STATUS_OK)
+        return err->code;
     keep_needed(job);
     buffer_init(&job->variables, JOB_DOCUMENT_MAX);
     return variables_find(text, &job->variables, err);

@@ -135,7 +135,8 @@ static void on_reported(void *arg, uint64_t number, const struct outcome *outcom
 
 static size_t bytes_of(const struct run_report *report)
 {
-    return REPORT_FIXED_BYTES + report->error.size + report->output_head.size + report->output_tail.size;
+    return REPORT_FIXED_BYTES + report->error.size + report->output_head.size + report->output_tail.size +
+           report->outputs.size;
 }
 
 /* Collects the first reports of the queue that fit into one command; they stay in the queue until the cluster has

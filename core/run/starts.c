@@ -4,6 +4,7 @@
 
 #include "base/logging.h"
 #include "run/run_internal.h"
+#include "run/values.h"
 #include "run/variables.h"
 #include "state/rows/recall.h"
 
@@ -21,11 +22,12 @@ static void cannot_start(struct runner *runner, struct attempt *attempt, const c
     attempt_never_ran(runner, attempt, RUN_FAILED, REASON_NONE, why);
 }
 
-static void start(struct runner *runner, struct attempt *attempt, uint64_t serial)
+static void start(struct runner *runner, struct attempt *attempt, const struct open_run *run)
 {
     struct error err;
-    if (job_cache_get(&runner->jobs, cluster_state(runner->cluster), serial, attempt->job_version, &attempt->job,
-                      &err) != STATUS_OK) {
+    if (job_cache_get(&runner->jobs, cluster_state(runner->cluster), run->serial, attempt->job_version, &attempt->job,
+                      &err) != STATUS_OK ||
+        values_take(cluster_state(runner->cluster), attempt->job, run, &attempt->values, &err) != STATUS_OK) {
         cannot_start(runner, attempt, err.message);
         return;
     }
@@ -77,7 +79,7 @@ static void begin(struct runner *runner, const struct open_run *run)
     else if (runner->stage != RUNNER_OPEN)
         attempt_release(runner, attempt, REASON_SHUTDOWN);
     else
-        start(runner, attempt, run->serial);
+        start(runner, attempt, run);
 }
 
 /* --- changes of the state --- */

@@ -15,15 +15,16 @@ uint64_t trace_span_id(const struct id *execution, enum trace_span_kind kind, ui
     return span != 0 ? span : 1;
 }
 
-bool trace_is_sampled(const struct id *execution, uint32_t rate)
+bool trace_is_sampled(const struct id *round, uint32_t rate)
 {
     enum { SEED = 'r' }; /* the ids of one millisecond follow each other: only their hash is random */
-    return hash64(SEED, execution, sizeof *execution) % 1000 < rate;
+    return hash64(SEED, round, sizeof *round) % 1000 < rate;
 }
 
-void trace_parent_write(const struct id *execution, uint32_t attempt, bool is_sampled, char out[TRACEPARENT_SIZE])
+void trace_parent_write(const struct id *round, const struct id *execution, uint32_t attempt, bool is_sampled,
+                        char out[TRACEPARENT_SIZE])
 {
-    const uint8_t *id = execution->bytes;
+    const uint8_t *id = round->bytes;
     (void)snprintf(out, TRACEPARENT_SIZE, "00-%016" PRIx64 "%016" PRIx64 "-%016" PRIx64 "-%02d", load_be64(id),
                    load_be64(id + 8), trace_span_id(execution, TRACE_ATTEMPT, attempt), is_sampled);
 }

@@ -83,14 +83,14 @@ static void emit(struct trace *trace, const struct otlp_span *span)
 
 struct traced_run {
     struct trace *trace;
-    const struct id *execution;
+    const struct id *round, *execution;
     const cJSON *document;
 };
 
 static struct otlp_span child(const struct traced_run *run, enum trace_span_kind kind, uint32_t attempt,
                               const char *name, int64_t start_ms, int64_t end_ms)
 {
-    return (struct otlp_span){.trace = run->execution,
+    return (struct otlp_span){.trace = run->round,
                               .id = trace_span_id(run->execution, kind, attempt),
                               .parent = trace_span_id(run->execution, TRACE_RUN, 0),
                               .name = name,
@@ -141,12 +141,35 @@ static void send_attempts(const struct traced_run *run, int64_t since_ms, int64_
         send_between(run, TRACE_WAIT, last + 1, since_ms, completed_ms);
 }
 
-static void send_run(const struct traced_run *run, int64_t start_ms, int64_t completed_ms, struct bytes link)
+/* Of several parents, the one of this round that ended last. A step without one hangs below the first run. */
+static uint64_t find_parent_span(const struct traced_run *run, struct state_view *view)
+{
+    struct id parent = *run->round, id;
+    struct execution_row row;
+    struct error ignored; /* retention may have deleted it */
+    int64_t last_ms = 0;
+    const cJSON *item;
+    if (memcmp(run->round, run->execution, sizeof id) == 0)
+        return 0;
+    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(run->document, "parents")) {
+        if (!cJSON_IsString(item) ||
+            !id_parse(EXECUTION_ID_PREFIX, item->valuestring, strlen(item->valuestring), &id) ||
+            state_get_execution(view, &id, &row, &ignored) != STATUS_OK || row.completed_ms < last_ms ||
+            memcmp(id_is_zero(&row.round) ? &id : &row.round, run->round, sizeof id) != 0)
+            continue;
+        parent = id;
+        last_ms = row.completed_ms;
+    }
+    return trace_span_id(&parent, TRACE_RUN, 0);
+}
+
+static void send_run(const struct traced_run *run, uint64_t parent, int64_t start_ms, int64_t completed_ms,
+                     struct bytes link)
 {
     const cJSON *document = run->document;
     const char *name = text_of(document, "job_name");
     struct otlp_span span = child(run, TRACE_RUN, 0, name != NULL ? name : "run", start_ms, completed_ms);
-    span.parent = 0;
+    span.parent = parent;
     span.link = link.size == RUN_LINK_SIZE ? link.data : NULL;
     span.error = failure_of(document, text_of(document, "status"));
     add_text(&span, "chronos.job.name", name);
@@ -161,19 +184,23 @@ static void send_run(const struct traced_run *run, int64_t start_ms, int64_t com
 }
 
 /* The leader has made the id when it decided, or when somebody asked for the run. */
-static void trace_run(struct trace *trace, const struct state_change *change, const struct execution_row *row)
+static void trace_run(struct trace *trace, struct state_view *view, const struct state_change *change,
+                      const struct execution_row *row)
 {
+    const struct id *round = id_is_zero(&row->round) ? &change->execution : &row->round;
+    if (!trace_is_sampled(round, trace->sample_rate))
+        return;
     cJSON *document = NULL;
     struct error ignored; /* apply has written it */
     copy_without_output(row->json, &trace->json);
     if (trace->json.failed != STATUS_OK ||
         json_parse(trace->json.data, trace->json.size, &document, &ignored) != STATUS_OK)
         return;
-    const struct traced_run run = {trace, &change->execution, document};
+    const struct traced_run run = {trace, round, &change->execution, document};
     int64_t decided_ms = id_time_ms(&change->execution);
     bool is_due = change->trigger == TRIGGER_SCHEDULE && change->scheduled_ms < decided_ms;
     int64_t start_ms = is_due ? change->scheduled_ms : decided_ms;
-    send_run(&run, start_ms, change->completed_ms, row->link);
+    send_run(&run, find_parent_span(&run, view), start_ms, change->completed_ms, row->link);
     send_between(&run, TRACE_DECISION, 0, start_ms, decided_ms);
     send_attempts(&run, decided_ms, change->completed_ms);
     cJSON_Delete(document);
@@ -189,13 +216,13 @@ void trace_changes(struct trace *trace, const struct state *state, const struct 
     bool is_open = false;
     for (uint32_t i = 0; i < changes->count; i++) {
         const struct state_change *change = &changes->items[i];
-        if (change->kind != CHANGE_CLOSED || !trace_is_sampled(&change->execution, trace->sample_rate))
+        if (change->kind != CHANGE_CLOSED || trace->sample_rate == 0)
             continue;
         if (!is_open && state_view_begin(state, &view, &ignored) != STATUS_OK)
             return;
         is_open = true;
         if (state_get_execution(&view, &change->execution, &row, &ignored) == STATUS_OK)
-            trace_run(trace, change, &row);
+            trace_run(trace, &view, change, &row);
     }
     if (is_open)
         state_view_end(&view);

@@ -1,5 +1,6 @@
-/* Traces: when a run has ended, the leader sends its spans to a collector. The run is the root; its children are the
- * decision, each wait and each attempt. docs/reference/logs-and-traces.md names the attributes. Loop thread. */
+/* Traces: when a run has ended, the leader sends its spans to a collector. The first run of a round is the root. The
+ * children of a run are the decision, each wait, each attempt, and the runs that it starts.
+ * docs/reference/logs-and-traces.md names the attributes. Loop thread. */
 #ifndef CHRONOS_TRACE_TRACE_H
 #define CHRONOS_TRACE_TRACE_H
 

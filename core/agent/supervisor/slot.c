@@ -161,6 +161,12 @@ enum status slot_open(struct supervisor_slot slot, struct slot_files *ret, struc
     return STATUS_OK;
 }
 
+bool slot_reserve_outputs(const struct slot_files *files)
+{
+    const char zeros[SUPERVISOR_RESULT_MAX - SUPERVISOR_RESULT_SIZE] = {0};
+    return pwrite(files->result, zeros, sizeof zeros, SUPERVISOR_RESULT_SIZE) == (ssize_t)sizeof zeros;
+}
+
 static void encode_report(const struct run_report *report, bool needs_store, struct buffer *out)
 {
     buffer_append(out, report->execution.bytes, sizeof report->execution.bytes);
@@ -181,13 +187,15 @@ static void encode_report(const struct run_report *report, bool needs_store, str
     put_blob(out, report->error.data, report->error.size);
     put_blob(out, report->output_head.data, report->output_head.size);
     put_blob(out, report->output_tail.data, report->output_tail.size);
+    if (report->outputs.size > 0)
+        put_blob(out, report->outputs.data, report->outputs.size);
 }
 
 bool slot_write_report(const struct slot_files *files, const struct run_report *report, bool needs_store)
 {
     const bool is_result = report->kind == REPORT_FINISHED;
     struct buffer record;
-    buffer_init(&record, is_result ? SUPERVISOR_RESULT_SIZE - RESULT_AT : RESULT_AT);
+    buffer_init(&record, is_result ? SUPERVISOR_RESULT_MAX - RESULT_AT : RESULT_AT);
     put_u64(&record, 0);
     encode_report(report, needs_store, &record);
     bool is_written = record.failed == STATUS_OK;
@@ -225,6 +233,8 @@ static bool decode_report(struct reader *r, struct run_report *report, bool *ret
     report->error = take_blob(r);
     report->output_head = take_blob(r);
     report->output_tail = take_blob(r);
+    if (r->at < r->end)
+        report->outputs = take_blob(r);
     return !r->failed;
 }
 

@@ -22,5 +22,7 @@ must_use bool slot_write_report(const struct slot_files *files, const struct run
 enum slot_order { SLOT_EXTEND = 1, SLOT_CANCEL = 2 };
 /* The next message of the keeper. False: no message is waiting. */
 bool slot_read_order(const struct slot_files *files, uint64_t *ret_kind, uint64_t *ret_value);
+/* Lets N.result grow, so that a result with outputs can be written on a full disk, too. */
+must_use bool slot_reserve_outputs(const struct slot_files *files);
 
 #endif

@@ -19,6 +19,7 @@
 #include "base/logging.h"
 #include "execute/dispatcher.h"
 #include "execute/job.h"
+#include "execute/run_values.h"
 #include "execute/verdict.h"
 
 enum {
@@ -80,7 +81,7 @@ static enum status add_attempt(struct supervisor *s, const struct clock *clock, 
                            .scheduled_ms = a->scheduled_ms,
                            .attempt = a->attempt,
                            .pinned = a->is_on_all,
-                           .extras = {.fencing_number = (int64_t)a->fencing_number}};
+                           .extras = {.fencing_number = (int64_t)a->fencing_number, .round = a->round}};
     memcpy(run.job_name, a->job_name, sizeof run.job_name);
     s->budget.limit_bytes = CAPTURED_TOTAL_MAX;
     attempts_init(&s->attempts, clock, &s->budget, a->captured_output_bytes, replicated_bytes(s), wake, s);
@@ -101,7 +102,11 @@ static enum status add_attempt(struct supervisor *s, const struct clock *clock, 
                                           .exit_code = -1};
     buffer_init(&attempt->variables, RUN_ASSIGNMENT_MAX);
     buffer_append(&attempt->variables, a->variables.data, a->variables.size);
-    return attempt->variables.failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    buffer_init(&attempt->values, RUN_ASSIGNMENT_MAX);
+    buffer_append(&attempt->values, a->values.data, a->values.size);
+    return attempt->variables.failed == STATUS_OK && attempt->values.failed == STATUS_OK
+               ? STATUS_OK
+               : error_set(err, STATUS_NO_MEMORY, "out of memory");
 }
 
 /* Ends the attempt without the executor's result, unless that has just arrived. */
@@ -285,6 +290,8 @@ static enum status open_events(struct supervisor *s, struct error *err)
 static enum status prepare(struct supervisor *s, struct error *err)
 {
     struct setup setup = {.component = NULL};
+    if (run_values_of(s->given.assignment->values).declared.size > 0 && !slot_reserve_outputs(&s->given.files))
+        return error_set(err, STATUS_NO_SPACE, "the host has no free space for the outputs of a run");
     if (setup_make(s->given.host, s->given.assignment, &setup, err) != STATUS_OK || open_events(s, err) != STATUS_OK)
         return err->code;
     if (!plugin_schema_adapt(setup.component->schema, PLUGIN_SCOPE_NODE, setup.options))

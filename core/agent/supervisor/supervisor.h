@@ -15,11 +15,13 @@
 #include "base/json.h"
 #include "execute/assignment.h"
 #include "state/command.h"
+#include "state/rows/values.h"
 
 enum {
-    SUPERVISOR_RESULT_SIZE = 12 * 1024,      /* of N.result */
-    SUPERVISOR_REPORT_OUTPUT_MAX = 8 * 1024, /* head and tail in a report */
-    SUPERVISOR_OUTPUT_EVERY_MS = 100,        /* how often N.output grows */
+    SUPERVISOR_RESULT_SIZE = 12 * 1024,                                     /* of N.result */
+    SUPERVISOR_RESULT_MAX = SUPERVISOR_RESULT_SIZE + RUN_OUTPUTS_BYTES_MAX, /* once it was used by a job with outputs */
+    SUPERVISOR_REPORT_OUTPUT_MAX = 8 * 1024,                                /* head and tail in a report */
+    SUPERVISOR_OUTPUT_EVERY_MS = 100,                                       /* how often N.output grows */
 };
 
 struct supervisor_slot {
@@ -100,7 +102,7 @@ struct supervisor_state {
     /* FINISHED, VANISHED: a node should store the stream, because the report lacks a part of the output, or because
      * another attempt may replace the report. */
     bool needs_store;
-    char memory[SUPERVISOR_RESULT_SIZE];
+    char memory[SUPERVISOR_RESULT_MAX];
 };
 /* Reads the slot, in which that attempt was started. A slot that cannot be read counts as empty. Call it when the watch
  * reports the end, and from time to time for the start and for new output. */

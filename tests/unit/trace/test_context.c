@@ -64,7 +64,7 @@ static void test_own_context_can_be_read(void **state)
     const struct id execution = {{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
     (void)state;
     for (int sampled = 0; sampled < 2; sampled++) {
-        trace_parent_write(&execution, 3, sampled != 0, text);
+        trace_parent_write(&execution, &execution, 3, sampled != 0, text);
         assert_true(trace_parent_read((struct bytes){text, strlen(text)}, link));
         assert_memory_equal(link, execution.bytes, sizeof execution.bytes);
         assert_int_equal(link[24], sampled);

@@ -1,0 +1,135 @@
+#include "execute/run_values.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/codec.h"
+#include "base/limits.h"
+#include "state/rows/values.h"
+
+static_assert(CHRONOS_OUTPUTS_MAX == RUN_OUTPUTS_BYTES_MAX, "plugins know the limit");
+
+/* --- encoding --- */
+
+void run_values_encode(const struct run_values *values, struct buffer *out)
+{
+    put_blob(out, values->params.data, values->params.size);
+    put_blob(out, values->used.data, values->used.size);
+    put_blob(out, values->declared.data, values->declared.size);
+    put_blob(out, values->skip_exit_codes.data, values->skip_exit_codes.size);
+    put_u8(out, values->are_references_live);
+}
+
+static bool decode(struct bytes encoded, struct run_values *ret)
+{
+    *ret = (struct run_values){.are_references_live = false};
+    if (encoded.size == 0)
+        return true;
+    struct reader r = reader_of(encoded.data, encoded.size);
+    ret->params = take_blob(&r);
+    ret->used = take_blob(&r);
+    ret->declared = take_blob(&r);
+    ret->skip_exit_codes = take_blob(&r);
+    ret->are_references_live = take_u8(&r) != 0;
+    return !r.failed;
+}
+
+bool run_values_are_valid(struct bytes encoded)
+{
+    struct run_values v;
+    return encoded.size <= RUN_VALUES_MAX && decode(encoded, &v) && values_is_valid(v.params) &&
+           values_is_valid(v.used) && values_is_valid(v.declared);
+}
+
+struct run_values run_values_of(struct bytes encoded)
+{
+    struct run_values values;
+    (void)decode(encoded, &values); /* they are valid */
+    return values;
+}
+
+/* --- to the executor --- */
+
+const char *run_values_find(const struct run_values *values, const struct value_reference *reference, bool *ret_is_json)
+{
+    char key[JOB_NAME_MAX + VALUE_REFERENCE_NAME_MAX + 2];
+    struct value value;
+    (void)snprintf(key, sizeof key, "%.*s", (int)reference->key.size, (const char *)reference->key.data); /* fits */
+    if (!values_find(reference->job.size > 0 ? values->used : values->params, key, &value))
+        return NULL;
+    *ret_is_json = value.kind == VALUE_JSON;
+    return value.text;
+}
+
+/* Returns their number; `pairs` NULL: only counts. */
+static size_t write_pairs(struct bytes list, struct chronos_kv *pairs)
+{
+    size_t count = 0;
+    for (struct value value = {.name = NULL}; values_next(list, &value); count++)
+        if (pairs != NULL)
+            pairs[count] = (struct chronos_kv){{value.name, strlen(value.name)}, {value.text, strlen(value.text)}};
+    return count;
+}
+
+bool run_values_give(const struct run_values *values, struct chronos_run *run, struct chronos_kv **ret_memory)
+{
+    const size_t count = write_pairs(values->params, NULL) + write_pairs(values->declared, NULL);
+    struct chronos_kv *pairs = *ret_memory = count > 0 ? calloc(count, sizeof *pairs) : NULL;
+    if (pairs == NULL)
+        return count == 0;
+    run->parameters = pairs;
+    run->n_parameters = write_pairs(values->params, pairs);
+    run->outputs = pairs + run->n_parameters;
+    run->n_outputs = write_pairs(values->declared, pairs + run->n_parameters);
+    return true;
+}
+
+/* --- from the executor --- */
+
+static const struct chronos_bytes *find_attribute(const struct chronos_result *result, const char *name)
+{
+    for (uint64_t i = result->n_attributes; i-- > 0;) {
+        const struct chronos_kv *pair = &result->attributes[i];
+        if (pair->key.size > 0 && pair->key.size == strlen(name) && memcmp(pair->key.data, name, strlen(name)) == 0)
+            return &pair->value;
+    }
+    return NULL;
+}
+
+/* NULL, or what is wrong with it. The names come in order. */
+static const char *add_output(const char *name, const struct chronos_bytes *given, struct masker *masker,
+                              struct buffer *out)
+{
+    if (given == NULL)
+        return "is missing: the job declares it, but the run has not set it";
+    const struct bytes text = {given->size > 0 ? given->data : "", (size_t)given->size};
+    if (out->size + strlen(name) + text.size + 3 > RUN_OUTPUTS_BYTES_MAX)
+        return "makes the outputs larger than 16 KiB together; pass the name of a file instead";
+    if (memchr(text.data, '\0', text.size) != NULL || !utf8_valid(text.data, text.size, NULL))
+        return "is not UTF-8 text, or has a NUL byte";
+    if (masker_finds(masker, text))
+        return "contains a secret of this run, and every viewer could read it; give the secret to the next job itself";
+    buffer_append(out, name, strlen(name) + 1);
+    buffer_append_char(out, VALUE_TEXT);
+    buffer_append(out, text.data, text.size);
+    buffer_append_char(out, '\0');
+    return NULL;
+}
+
+enum status run_values_take_outputs(struct bytes declared, const struct chronos_result *result, struct masker *masker,
+                                    struct buffer *out, struct error *err)
+{
+    enum status status = STATUS_OK;
+    buffer_init(out, RUN_VALUES_MAX);
+    for (struct value wanted = {.name = NULL}; status == STATUS_OK && values_next(declared, &wanted);) {
+        const char *problem = add_output(wanted.name, find_attribute(result, wanted.name), masker, out);
+        if (problem != NULL)
+            status = error_set(err, STATUS_INVALID, "the output %s %s", wanted.name, problem);
+        else if (out->failed != STATUS_OK)
+            status = error_set(err, STATUS_NO_MEMORY, "out of memory for the outputs");
+    }
+    if (status != STATUS_OK)
+        buffer_deinit(out);
+    return status;
+}
