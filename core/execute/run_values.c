@@ -38,8 +38,8 @@ static bool decode(struct bytes encoded, struct run_values *ret)
 bool run_values_are_valid(struct bytes encoded)
 {
     struct run_values v;
-    return encoded.size <= RUN_VALUES_MAX && decode(encoded, &v) && values_is_valid(v.params) &&
-           values_is_valid(v.used) && values_is_valid(v.declared);
+    return encoded.size <= RUN_VALUES_MAX && decode(encoded, &v) && values_are_valid(v.params) &&
+           values_are_valid(v.used) && values_are_valid(v.declared);
 }
 
 struct run_values run_values_of(struct bytes encoded)

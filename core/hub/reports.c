@@ -258,7 +258,7 @@ void reports_encode(struct hub *hub, struct lane *lane, struct buffer *out)
         items[count] =
             (struct host_report){held->agent->serial, held->stage == HELD_OPEN || held->has_output, held->report};
         report->started_ms = plausible_start(hub, held);
-        size += report->error.size + report->output_head.size + report->output_tail.size;
+        size += report->error.size + report->output_head.size + report->output_tail.size + report->outputs.size;
     }
     if (count > 0)
         host_report_encode(cluster_node_id(hub->config.cluster), items, count, out);

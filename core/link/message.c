@@ -329,7 +329,7 @@ static bool is_report(const struct run_report *report)
            is_time(report->started_ms) && is_time(report->duration_ms) && is_time(report->retry_after_ms) &&
            report->error.size <= RUN_ERROR_MAX &&
            report->output_head.size + report->output_tail.size <= REPLICATED_OUTPUT_MAX &&
-           report->outputs.size <= RUN_OUTPUTS_BYTES_MAX && values_is_valid(report->outputs);
+           report->outputs.size <= RUN_OUTPUTS_BYTES_MAX && values_are_valid(report->outputs);
 }
 
 static bool is_range(const struct link_range *range)

@@ -8,6 +8,7 @@
 #include "base/codec.h"
 #include "base/logging.h"
 #include "run/run_internal.h"
+#include "run/values.h"
 #include "run/variables.h"
 
 enum { FOUND_LEVEL = 2, ANSWER_MS = 10 * 1000, ROW_MAX = CHRONOS_REATTACH_DATA_MAX + 256 };
@@ -91,6 +92,8 @@ static bool ask(struct asking *asking, struct instance *instance, const struct o
     if (status == STATUS_OK)
         status = variables_take(state, buffer_bytes(&attempt->job->variables),
                                 (struct bytes){attempt->overrides, attempt->overrides_size}, &attempt->variables, &err);
+    if (status == STATUS_OK)
+        status = values_take(state, attempt->job, open, &attempt->values, &err);
     if (status == STATUS_OK)
         status = attempt_find_team(runner, attempt, &err);
     if (status == STATUS_OK && attempt->found.failed == STATUS_OK) {

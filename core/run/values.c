@@ -7,6 +7,7 @@
 #include "execute/params.h"
 #include "execute/run_values.h"
 #include "options/value_places.h"
+#include "state/rounds/read.h"
 #include "state/rows/values.h"
 #include "values/params.h"
 
@@ -95,11 +96,10 @@ struct taking {
 /* A reference that was saved while it was plain text has the name of the job. */
 static enum status find_job(struct taking *t, struct bytes job, struct job_row *ret)
 {
-    char name[JOB_NAME_TEXT_SIZE];
     struct id id;
-    (void)snprintf(name, sizeof name, "%.*s", (int)job.size, (const char *)job.data); /* fits */
-    const enum status status =
-        id_parse(JOB_ID_PREFIX, job.data, job.size, &id) ? STATUS_OK : state_find_name(&t->view, name, &id, t->err);
+    const enum status status = id_parse(JOB_ID_PREFIX, job.data, job.size, &id)
+                                   ? STATUS_OK
+                                   : state_find_job(&t->view, job.data, job.size, &id, t->err);
     return status == STATUS_OK ? state_get_job(&t->view, &id, ret, t->err) : status;
 }
 
@@ -126,7 +126,7 @@ static enum status take_output(struct taking *t, const struct value_reference *r
         return STATUS_OK;
     enum status status = find_job(t, reference->job, &job);
     if (status == STATUS_OK)
-        status = state_get_outputs(&t->view, t->run, job.serial, &outputs, t->err);
+        status = state_get_outputs(&t->view, run_round(t->run), job.serial, &outputs, t->err);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return status;
     if (status != STATUS_OK || !values_find(outputs, key + reference->job.size + 1, &value))

@@ -104,6 +104,7 @@ struct chronos_run job_draft(const struct job *job)
 
 struct chronos_run job_run(const struct job *job, uint64_t token, uint64_t output_limit)
 {
+    static const struct chronos_kv parameter = {{"check", 5}, {"\"a\"\n$(b)", 8}};
     struct chronos_run run = job_draft(job);
     struct timespec now;
 
@@ -120,6 +121,8 @@ struct chronos_run job_run(const struct job *job, uint64_t token, uint64_t outpu
     run.idempotency_key = "exec_check";
     run.params = job->real.items;
     run.output_limit = output_limit;
+    run.parameters = &parameter;
+    run.n_parameters = job->is_notification ? 0 : 1;
     run.context = job->is_notification ? NOTIFICATION : NULL;
     run.n_context = job->is_notification ? sizeof(NOTIFICATION) / sizeof(NOTIFICATION[0]) : 0;
     return run;

@@ -141,6 +141,26 @@ bool runs_wait(uint64_t token, int64_t timeout_ms, struct run_seen *ret)
 
 /* ---- Reports of the plugin ---- */
 
+static bool is_text(struct chronos_bytes bytes)
+{
+    return bytes.size == 0 || (bytes.data != NULL && bytes.size <= CHRONOS_OUTPUTS_MAX &&
+                               memchr(bytes.data, 0, (size_t)bytes.size) == NULL);
+}
+
+static bool are_outputs(const struct chronos_result *result)
+{
+    uint64_t size = 0;
+
+    for (uint64_t i = 0; i < result->n_attributes; i++) {
+        const struct chronos_kv *pair = result->attributes != NULL ? &result->attributes[i] : NULL;
+        if (pair == NULL || pair->key.size == 0 || !is_text(pair->key) || !is_text(pair->value) ||
+            (size += pair->key.size + pair->value.size + 3) > CHRONOS_OUTPUTS_MAX) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void check_result(const struct chronos_result *result)
 {
     if (result->struct_size < offsetof(struct chronos_result, attributes)) {
@@ -149,6 +169,9 @@ static void check_result(const struct chronos_result *result)
         break_rule("complete(): the outcome %d is not one of enum chronos_outcome", result->outcome);
     } else if (result->retry < CHRONOS_RETRY_BY_OUTCOME || result->retry > CHRONOS_RETRY_NO) {
         break_rule("complete(): retry is %d, which is not one of enum chronos_retry", result->retry);
+    } else if (CHRONOS_HAS(result, struct chronos_result, n_attributes) && !are_outputs(result)) {
+        break_rule("complete(): attributes need a name and a value each, without NUL, and at most %u bytes together",
+                   CHRONOS_OUTPUTS_MAX);
     }
 }
 

@@ -65,6 +65,10 @@ static void *run_main(void *arg)
     if (poll(&cancel, 1, run->delay_ms) > 0) { /* 0: the delay has ended */
         result.outcome = CHRONOS_OUTCOME_CANCELLED;
     }
+    /* A job with "outputs": ["greeting"] passes it to the jobs below. The host ignores it for other jobs. */
+    const struct chronos_kv greeting = {{"greeting", strlen("greeting")}, {run->text, strcspn(run->text, "\n")}};
+    result.attributes = &greeting;
+    result.n_attributes = 1;
     host->complete(run->host, run->token, &result); /* exactly once for each started run */
     return NULL;
 }
@@ -149,7 +153,8 @@ static void hello_destroy(void *self)
 }
 
 static const struct chronos_option options[] = {
-    {"name", CHRONOS_OPTION_STRING, CHRONOS_OPTION_PER_JOB, "world", "1..64", "Whom to greet."},
+    {"name", CHRONOS_OPTION_STRING, CHRONOS_OPTION_PER_JOB | CHRONOS_OPTION_VALUES_TEXT, "world", "1..64",
+     "Whom to greet."},
     {"delay", CHRONOS_OPTION_DURATION, CHRONOS_OPTION_PER_JOB, "0s", "0s..1h", "How long the run takes."}};
 static const struct chronos_executor_ops ops = {sizeof(ops), 0, hello_validate, hello_start, hello_cancel, NULL};
 static const struct chronos_component component = {sizeof(component),
@@ -170,7 +175,7 @@ static const struct chronos_plugin plugin = {CHRONOS_PLUGIN_MAGIC,
                                              sizeof(plugin),
                                              CHRONOS_ABI_MAJOR,
                                              CHRONOS_ABI_MINOR,
-                                             0 /* oldest minor version of the host */,
+                                             1 /* oldest minor version of the host */,
                                              0,
                                              CHRONOS_FEATURES_THIS,
                                              "executor_hello",

@@ -15,7 +15,8 @@
 
 #include <chronos/plugin.h>
 
-namespace {
+namespace
+{
 
 std::string param(const chronos_run &run, const std::string &name)
 {
@@ -28,22 +29,27 @@ std::string param(const chronos_run &run, const std::string &name)
 }
 
 // Signals belong to the daemon. A thread inherits the mask of the one that starts it.
-class SignalsBlocked {
-public:
+class SignalsBlocked
+{
+  public:
     SignalsBlocked()
     {
         sigset_t all;
         sigfillset(&all);
         pthread_sigmask(SIG_SETMASK, &all, &before_);
     }
-    ~SignalsBlocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+    ~SignalsBlocked()
+    {
+        pthread_sigmask(SIG_SETMASK, &before_, nullptr);
+    }
 
-private:
+  private:
     sigset_t before_;
 };
 
-class Run {
-public:
+class Run
+{
+  public:
     // `job` is borrowed, so everything is copied.
     Run(const chronos_host *host, const chronos_run &job)
         : host_(host), token_(job.run_token), delay_(std::atoll(param(job, "delay").c_str())),
@@ -63,10 +69,16 @@ public:
         cancelled_ = true;
         changed_.notify_one();
     }
-    uint64_t token() const { return token_; }
-    bool ended() const { return ended_; }
+    uint64_t token() const
+    {
+        return token_;
+    }
+    bool ended() const
+    {
+        return ended_;
+    }
 
-private:
+  private:
     // An exception that leaves a thread ends the daemon.
     void work() noexcept
     {
@@ -166,7 +178,8 @@ void hello_destroy(void *self)
 }
 
 const chronos_option options[] = {
-    {"name", CHRONOS_OPTION_STRING, CHRONOS_OPTION_PER_JOB, "world", "1..64", "Whom to greet."},
+    {"name", CHRONOS_OPTION_STRING, CHRONOS_OPTION_PER_JOB | CHRONOS_OPTION_VALUES_TEXT, "world", "1..64",
+     "Whom to greet."},
     {"delay", CHRONOS_OPTION_DURATION, CHRONOS_OPTION_PER_JOB, "0s", "0s..1h", "How long the run takes."}};
 const chronos_executor_ops ops = {sizeof(ops), 0, hello_validate, hello_start, hello_cancel, nullptr};
 
