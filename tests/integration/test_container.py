@@ -13,6 +13,7 @@ from pathlib import Path
 
 import uml
 from harness import BUILD, Node, TestCase, wait_for
+from values import NASTY, Steps
 
 STORE = "--root /run/containers --runroot /run/podman-run --tmpdir /run/podman-tmp --storage-driver vfs --cgroup-manager cgroupfs --events-backend none"
 PODMAN = ["podman", *STORE.split()]
@@ -85,6 +86,14 @@ class EngineCases:
         self.assertEqual((run["status"], run["exit_code"], sorted(output.splitlines())), ("success", 0, ["1234", "good a b", "problem"]), run)
         run, _ = self.run_job("bad", "sh", "-c", "exit 3")
         self.assertEqual((run["status"], run["exit_code"], run["error"]), ("failed", 3, "exit code 3"))
+        self.assertEqual(self.left(), [])
+
+    def test_1_parameters_and_outputs(self):
+        script = '{ echo "a<<END"; echo -n "$CHRONOS_PARAM_TEXT$COPY$1"; echo; echo END; } >>"$CHRONOS_OUTPUTS"'
+        config = {"image": IMAGE, "args": ["sh", "-c", script, "sh", "${param:text}"], "environment": {"COPY": "${param:text}"}, "user": "1234",
+                  "network": "none", "pull": "never"}
+        run = Steps(self.node).run("container", config, {"text": NASTY}, outputs=["a"])
+        self.assertEqual(run.get("outputs"), {"a": 3 * NASTY}, run)
         self.assertEqual(self.left(), [])
 
     def test_2_errors_say_why(self):

@@ -15,6 +15,7 @@ from pathlib import Path
 from harness import TestCase, wait_for
 from members import free_port
 from names import NAME, NodeWithNames, has_names, silent
+from values import NASTY, Steps
 
 PASSWORD = "a b:c#"
 
@@ -104,6 +105,13 @@ class MqttTest(TestCase):
         sent = json.loads(self.broker.message("open/told/+").split("|")[0])
         self.assertEqual((sent["n"], sent["v"]), (1, 'say "no"\n'))
         self.assertRegex(sent["text"], r"/no/a\+b#.*\n")
+
+    def test_parameters_keep_topic_and_json_whole(self):
+        run = Steps(self.node).run("mqtt", {
+            "url": f"mqtt://127.0.0.1:{self.broker.port}", "user": "sender", "password": "${env:BROKER_PASSWORD}", "retain": True,
+            "topic": "open/${param:level}/{{.Attempt}}", "payload": '{"a": "${param:text}", "b": ${param:text}}'}, {"text": NASTY, "level": "a/+#\n{{.JobID}}"})
+        self.assertEqual(run["status"], "success", run)
+        self.assertEqual(json.loads(self.broker.message("open/a____{{.JobID}}/1").split("|")[0]), {"a": NASTY, "b": NASTY})
 
     def test_version_3(self):
         self.assertEqual(self.run_job("old", payload="ä\n", version="3.1.1")["status"], "success")

@@ -11,6 +11,7 @@ import unittest
 
 from harness import BUILD, Node, TestCase, wait_for
 from test_jobs_user import CAPABILITIES, JOBS, LAUNCHER, NODE, status_of
+from values import Steps
 
 ALICE, BOB, STAFF, OTHERS = 47001, 47002, 47010, 47011
 WHO = "id -u; id -g; id -G; pwd; echo $HOME $USER $LOGNAME $SHELL"
@@ -170,6 +171,14 @@ class UserTest(RunAsCase):
             self.home.rmdir()
             self.assertIn("No such file or directory", self.run_job(node, "pwd", user="alice")["error"])
             self.assertEqual(self.said(node, "pwd", user="alice", cwd="/tmp"), ["/tmp"])
+
+    def test_outputs_of_another_user(self):
+        for node in self.service().start(), self.node().start():
+            steps = Steps(node)
+            for user in {}, {"user": "alice"}:
+                command = 'echo "a=$(stat -c %a "$CHRONOS_OUTPUTS")" >>"$CHRONOS_OUTPUTS" && cat "$CHRONOS_OUTPUTS"'
+                run = steps.run("shell", {"command": command, **user}, outputs=["a"])
+                self.assertRegex(run.get("outputs", {}).get("a", ""), "^6[06]0$", run)  # with an ACL, the group shows its mask
 
     def test_a_script(self):
         """The user can read the file for the interpreter."""

@@ -6,6 +6,7 @@ from harness import TestCase, wait_for
 from members import free_port
 from names import NAME, NodeWithNames, has_names, silent
 from postgres import PASSWORD, PgBouncer, Postgres
+from values import NASTY, Steps
 
 CONFIG = "executors: {sql: {}}\n"
 RUN = "current_setting('chronos.execution_id')"
@@ -48,6 +49,19 @@ class SqlTest(TestCase):
         run, _ = self.run_job("values", "INSERT INTO t2 VALUES ($1, $2::int + 1)", parameters=[text, "41"])
         self.assertEqual(run["status"], "success", run)
         self.assertEqual(self.database.ask("SELECT t || n FROM t2"), text + "42")
+
+    def test_parameters_and_outputs_of_a_run(self):
+        steps, login = Steps(self.node), {"url": self.database.url, "password": "${env:DATABASE_PASSWORD}"}
+        statement = "SELECT $1::text AS t, $2::json->>'a' AS j, n, n = 1 AS first, NULL AS none FROM generate_series(1, 3) n"
+        config = {**login, "statement": statement, "parameters": ["${param:text}", '{"a": "${param:text}"}']}
+        run = steps.run("sql", config, {"text": NASTY}, outputs=["t", "j", "n", "first"])
+        self.assertEqual(run.get("outputs"), {"t": NASTY, "j": NASTY, "n": "1", "first": "true"}, run)
+        self.assertEqual(steps.run("sql", {**login, "statement": "SELECT 1 AS a, 1 AS b; SELECT 2 AS b"}, outputs=["a", "b"])["outputs"], {"a": "1", "b": "2"})
+        for statement in "SELECT NULL AS a", "SELECT 1 AS a WHERE false":
+            self.assertIn("output a is missing", steps.run("sql", {**login, "statement": statement}, outputs=["a"])["error"])
+        for name, text in ("statement", "SELECT '${param:text}'"), ("url", self.database.url + "${param:text}"):
+            with self.assertRaisesRegex(AssertionError, f"/config/{name}"):
+                steps.create("sql", {**config, name: text}, {"text": ""})
 
     def test_placeholders_in_parameters(self):
         run, output = self.run_job("filled", "SELECT $1::text, ($2::int[])[2][1], $3::text, $4::json->>'job', '{{.JobName}}'",

@@ -10,6 +10,7 @@ from pathlib import Path
 from harness import Node, Receiver, TestCase, instant, wait_for
 from members import Cluster, free_port, write
 from packages import need
+from values import Steps
 
 need("opentelemetry-proto==1.46.2", "rotel==0.0.1a15")
 from google.protobuf.json_format import MessageToDict  # noqa: E402
@@ -107,6 +108,18 @@ class Traces(TestCase):
         for before, after in zip(steps, steps[1:]):
             self.assertEqual(before.end_time_unix_nano, after.start_time_unix_nano)
         self.assertEqual(root.end_time_unix_nano, int(round(instant(run["completed_at"]) * 1000)) * 10**6)
+
+    def test_one_trace_covers_a_round(self):
+        with Collector() as collector, Node(collector.config()) as node:
+            steps = Steps(node)
+            first = steps.create("shell", {"command": ":"}, name="a")
+            steps.below(steps.below(first, "shell", {"command": ":"}, name="b"), "shell", {"command": "echo $TRACEPARENT"}, name="c", depends_on=["a", "b"])
+            [run] = steps.round(first, "c")
+            spans = collector.trace(run["round"], 12)
+        [a], [b], [c] = (named(spans, name) for name in "abc")
+        self.assertEqual([span.parent_span_id for span in (a, b, c)], [b"", a.span_id, b.span_id])
+        [attempt] = [span for span in named(spans, "attempt") if span.parent_span_id == c.span_id]
+        self.assertEqual(run["output"], f"00-{a.trace_id.hex()}-{attempt.span_id.hex()}-01\n")
 
     def test_a_due_command_that_fails(self):
         with Collector() as collector, Node(collector.config()) as node:

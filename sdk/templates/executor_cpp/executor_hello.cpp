@@ -91,6 +91,10 @@ class Run
         bool cancelled = changed_.wait_for(guard, delay_, [this] { return cancelled_; });
         guard.unlock();
         result.outcome = cancelled ? CHRONOS_OUTCOME_CANCELLED : CHRONOS_OUTCOME_SUCCESS;
+        // A job with "outputs": ["greeting"] passes it to the jobs below. The host ignores it for other jobs.
+        const chronos_kv greeting = {{"greeting", sizeof("greeting") - 1}, {text_.data(), text_.size() - 1}};
+        result.attributes = &greeting;
+        result.n_attributes = 1;
         host_->ops->complete(host_, token_, &result); // exactly once for each started run
         ended_ = true;
     }
@@ -208,6 +212,7 @@ constexpr chronos_plugin describe_plugin()
     plugin.struct_size = sizeof(plugin);
     plugin.abi_major = CHRONOS_ABI_MAJOR;
     plugin.abi_minor = CHRONOS_ABI_MINOR;
+    plugin.host_minor_min = 1; // for CHRONOS_OPTION_VALUES_TEXT
     plugin.features = CHRONOS_FEATURES_THIS;
     plugin.name = "executor_hello";
     plugin.version = "1.0.0";

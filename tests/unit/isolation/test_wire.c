@@ -43,6 +43,7 @@ static struct chronos_run sample_run(void)
     static struct chronos_param params[] = {{.name = "name", .type = CHRONOS_OPTION_STRING},
                                             {.name = "headers", .key = "X-A", .type = CHRONOS_OPTION_STRING}};
     static struct chronos_kv context[2];
+    static const struct chronos_span span = {.param = 0, .offset = 1, .size = 1};
     params[0].value = bytes_of("a value");
     params[1].value = (struct chronos_bytes){"with\0NUL", 8};
     context[0] = (struct chronos_kv){bytes_of("subject"), bytes_of("a job failed")};
@@ -68,7 +69,13 @@ static struct chronos_run sample_run(void)
                                 .params = params,
                                 .output_limit = 1000,
                                 .context = context,
-                                .n_context = 2};
+                                .n_context = 2,
+                                .parameters = context,
+                                .n_parameters = 1,
+                                .outputs = context + 1,
+                                .n_outputs = 1,
+                                .inserted = &span,
+                                .n_inserted = 1};
 }
 
 static void test_run(void **state)
@@ -99,6 +106,10 @@ static void test_run(void **state)
     assert_int_equal(read.run.params[1].value.size, 8);
     assert_memory_equal(read.run.params[1].value.data, "with\0NUL", 9);
     assert_int_equal(read.run.n_context, 2);
+    assert_true(read.run.n_parameters == 1 && read.run.n_outputs == 1 && read.run.n_inserted == 1);
+    assert_string_equal(read.run.parameters[0].value.data, "a job failed");
+    assert_string_equal(read.run.outputs[0].key.data, "event");
+    assert_int_equal(read.run.inserted[0].offset, 1);
     assert_string_equal(read.run.context[0].value.data, "a job failed");
     assert_int_equal(read.run.context[1].value.size, 0);
     wire_run_deinit(&read);
