@@ -4,6 +4,8 @@
 #include <strings.h>
 
 #include "base/encoding.h"
+#include "base/limits.h"
+#include "base/value_reference.h"
 #include "options/schema_internal.h"
 #include "options/secret_name.h"
 #include "options/secret_text.h"
@@ -43,13 +45,37 @@ static size_t cron_reference_size(const char *text, size_t size)
     return at > first && at < size && text[at] == '}' ? at + 1 : 0;
 }
 
+size_t secret_value_reference_size(const char *text)
+{
+    enum { LONGEST = sizeof "${output:.}" + JOB_NAME_MAX + VALUE_REFERENCE_NAME_MAX };
+    struct value_reference found;
+    const bool may_be = strncmp(text, "${param:", 8) == 0 || strncmp(text, "${output:", 9) == 0;
+    return may_be && value_reference_next(&(struct bytes){text, strnlen(text, LONGEST)}, &found) &&
+                   found.whole.data == text
+               ? found.whole.size
+               : 0;
+}
+
+/* References to parameters and outputs are as open as those to secrets, so this turns them into such. */
+static char *copy_with_one_kind(const char *value, size_t size)
+{
+    char *copy = strndup(value, size);
+    struct bytes rest = {copy, copy != NULL ? strlen(copy) : 0};
+    for (struct value_reference found; value_reference_next(&rest, &found);) {
+        char *inner = copy + ((const char *)found.whole.data - copy) + 2;
+        memset(inner, 'x', found.whole.size - 3);
+        memcpy(inner, "var:", 4);
+    }
+    return copy;
+}
+
 bool secret_value_is_open(const char *value, size_t size)
 {
     if (memmem(value, size, "${", 2) == NULL)
         return false;
     if (cron_reference_size(value, size) == size)
         return true;
-    char *copy = strndup(value, size);
+    char *copy = copy_with_one_kind(value, size);
     const char *at = copy;
     bool any = false, open = copy != NULL, first = true;
     while (open) {
@@ -85,6 +111,7 @@ size_t secret_step(const char *text, size_t at)
     if (strncmp(text + at, "$${", 3) == 0) /* "$${" is no reference */
         return at + 3;
     size_t size = secret_reference_size(text + at);
+    size = size > 0 ? size : secret_value_reference_size(text + at);
     size = size > 0 ? size : cron_reference_size(text + at, SIZE_MAX);
     return at + (size > 0 ? size : 1);
 }
@@ -159,6 +186,7 @@ static bool is_scalar(const char *text, size_t size)
     return strspn(text, "0123456789+-.eE") >= size ||
            (size == 4 && (memcmp(text, "true", 4) == 0 || memcmp(text, "null", 4) == 0)) ||
            (size == 5 && memcmp(text, "false", 5) == 0) || secret_reference_size(text) == size ||
+           secret_value_reference_size(text) == size ||
            (size == sizeof PLUGIN_SECRET_MASK - 1 && memcmp(text, PLUGIN_SECRET_MASK, size) == 0);
 }
 

@@ -62,6 +62,8 @@ void secret_spans_add(struct secret_spans *spans, const char *text, size_t begin
 void secret_url_find(struct secret_spans *spans, const char *url, bool is_chat);
 /* As secret_name(), for a name that may be encoded, such as "api%5Fkey". */
 bool secret_name_encoded(const char *name, size_t size);
+/* Of the reference to a parameter or output at the beginning of the text; 0: there is none. */
+size_t secret_value_reference_size(const char *text);
 /* The position of the next character; a reference counts as one character. */
 size_t secret_step(const char *text, size_t at);
 

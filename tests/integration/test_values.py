@@ -80,6 +80,12 @@ class ValuesTest(TestCase):
         self.assertEqual(len(self.receiver.received), before)
         self.assertEqual(self.sent({"x": ".."}, url=self.receiver.url + "/a${param:x}?b=/${param:x}")[0], "/a..?b=/..")
 
+    def test_references_are_not_masked(self):
+        config = {"url": self.receiver.url + "/?token=${param:x}", "headers": {"Cookie": "id=${param:x}"}, "auth": {"type": "bearer", "token": "${param:x}"},
+                  "body": '{"password": ${param:x}, "api_key": "${param:x}"}'}
+        self.assertEqual(self.steps.create("http", config, {"x": ""})["config"], config)
+        self.assertEqual(self.sent({"x": "a\nb"}, **config)[1]["Authorization"], "Bearer a b")
+
     def test_refused_places(self):
         url, x = self.receiver.url, "${param:x}"
         for executor, config, field in (
