@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/jobs/import_order.h"
+#include "api/jobs/jobs.h"
 #include "api/request/answer.h"
 #include "api/request/bearer.h"
 #include "api/request/consistent_read.h"
@@ -13,6 +14,7 @@
 #include "api/request/query.h"
 #include "api/request/route.h"
 #include "base/job_file.h"
+#include "base/job_file_values.h"
 #include "base/scalar.h"
 #include "index/job_filter.h"
 
@@ -49,6 +51,7 @@ struct running {
     struct import_line line;
     bool cuts_parents; /* a dry run without depends_on: a line before this one opens the cycle that the state has */
     bool is_cut;       /* the dry run lacks parents, so the job differs from the stored one */
+    bool names_users;  /* the server has refused it because of a job below, which may change, too */
     char ping_url[PING_URL_SIZE];  /* of the line */
     char name[JOB_NAME_TEXT_SIZE]; /* "": unknown */
     struct id job;                 /* COMPARE and later */
@@ -67,7 +70,7 @@ struct import {
     uint8_t peer[16];
     bool has_peer;
     enum on_conflict on_conflict;
-    bool dry_run;
+    bool dry_run, allows_past, shows_jobs;
     struct buffer text; /* of the request */
     size_t at;
     uint32_t number;
@@ -137,6 +140,36 @@ static void write_news(struct json_writer *w, const struct running *running, str
     cJSON_Delete(job);
 }
 
+/* False: the job is gone, or cannot be read. */
+static bool write_stored(const struct running *running, struct buffer *out)
+{
+    struct import *import = running->import;
+    struct api *api = import->all->api;
+    struct state_view view;
+    struct job_row row;
+    struct error ignored; /* the client can ask for the job */
+    if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
+        return false;
+    const bool done = state_get_job(&view, &running->job, &row, &ignored) == STATUS_OK &&
+                      job_write(api, &import->caller, &view, &running->job, &row, out, &ignored) == STATUS_OK;
+    state_view_end(&view);
+    return done && out->failed == STATUS_OK;
+}
+
+/* After a comparison it is the stored job, which the caller may read, because the comparison has succeeded. */
+static void show_job(struct json_writer *w, const struct running *running, struct bytes answer)
+{
+    struct buffer stored;
+    buffer_init(&stored, RESULTS_MAX / 4);
+    if (running->step == STEP_COMPARE)
+        answer = write_stored(running, &stored) ? buffer_bytes(&stored) : nothing;
+    if (answer.size > 0 && w->out->size + answer.size < RESULTS_MAX / 2) {
+        json_key(w, "job");
+        json_raw(w, answer.data, answer.size);
+    }
+    buffer_deinit(&stored);
+}
+
 /* `problem`, `job`: the answer to the line's request, or empty. */
 static void write_result(struct running *running, const char *result, struct bytes problem, struct bytes job)
 {
@@ -151,6 +184,8 @@ static void write_result(struct running *running, const char *result, struct byt
         json_member_string(&w, "id", running->id);
     if (job.size > 0)
         write_news(&w, running, job);
+    if (import->shows_jobs && (job.size > 0 || running->id[0] != '\0'))
+        show_job(&w, running, job);
     if (problem.size > 0) {
         json_key(&w, "problem");
         json_raw(&w, problem.data, problem.size);
@@ -238,6 +273,10 @@ static void take_problem(struct running *running, const struct http_response *re
         running->cuts_parents = true;
         running->tries--; /* nobody else has changed the job */
         running->step = STEP_BEGIN;
+    } else if (!running->names_users && job_file_is_in_use(problem)) {
+        running->names_users = true;
+        running->tries--;
+        running->step = STEP_BEGIN;
     } else {
         write_result(running, "failed", response->body, nothing);
     }
@@ -315,6 +354,10 @@ static struct bytes body_of(struct running *running, struct buffer *out)
     if (json == NULL)
         return text_of(running);
     job_file_drop_enabled(json);
+    const bool uses_values = may_cut && memmem(text_of(running).data, running->line.size, "${", 2) != NULL;
+    if (!import_order_name_changing(&running->import->order, buffer_bytes(&running->import->text), json, uses_values,
+                                    running->names_users))
+        out->failed = STATUS_NO_MEMORY;
     if (may_cut && !job_file_cut(json, "depends_on", is_cut, running, &running->is_cut))
         out->failed = STATUS_NO_MEMORY;
     json_print(out, json);
@@ -326,7 +369,8 @@ static const char *query_of(const struct running *running)
 {
     const struct import *import = running->import;
     const bool dry_run = import->dry_run || running->step == STEP_COMPARE;
-    if (cluster_feature_level_agreed(import->all->api->config.cluster) < 3) /* an older node may get the request */
+    if (!import->allows_past ||
+        cluster_feature_level_agreed(import->all->api->config.cluster) < 3) /* an older node may get the request */
         return dry_run ? "dry_run=true" : "";
     return dry_run ? "allow_past=true&dry_run=true" : "allow_past=true";
 }
@@ -555,11 +599,16 @@ static void on_closed(void *arg)
 
 static enum status read_query(const struct http_request *request, struct import *import, struct error *err)
 {
-    static const char *const known[] = {"dry_run", "on_conflict", NULL}, *const words[] = {"fail", "skip", "replace"};
+    static const char *const known[] = {"dry_run", "on_conflict", "allow_past", "show", NULL};
+    static const char *const words[] = {"fail", "skip", "replace"};
     char text[32];
     enum status status = query_check(request, known, err);
     if (status == STATUS_OK)
         (void)query_bool(request, "dry_run", &import->dry_run, &status, err);
+    if (status == STATUS_OK && !query_bool(request, "allow_past", &import->allows_past, &status, err))
+        import->allows_past = true;
+    if (status == STATUS_OK)
+        (void)query_bool(request, "show", &import->shows_jobs, &status, err);
     if (status == STATUS_OK)
         status = query_text(request, "on_conflict", text, sizeof text, err);
     if (status != STATUS_OK || text[0] == '\0')

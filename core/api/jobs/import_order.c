@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/job_file_values.h"
 #include "job/links.h"
 
 enum { LOOKUPS_MAX = 1000 }; /* of jobs and their parents in one turn of the loop */
@@ -11,12 +12,15 @@ void import_order_init(struct import_order *order)
 {
     *order = (struct import_order){.lines = NULL};
     job_graph_init(&order->graph);
+    map_init(&order->names);
 }
 
 void import_order_deinit(struct import_order *order)
 {
     job_graph_deinit(&order->graph);
     free(order->lines);
+    map_deinit(&order->names);
+    cJSON_Delete(order->jobs);
 }
 
 bool import_order_hold(struct import_order *order, struct import_line line, const char *name, const cJSON *depends_on)
@@ -104,4 +108,49 @@ bool import_order_take(struct import_order *order, bool is_idle, struct import_l
     *ret = *line;
     order->taken++;
     return true;
+}
+
+/* --- jobs that change together --- */
+
+static const char *name_of(const cJSON *job)
+{
+    return cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(job, "name"));
+}
+
+static bool parse_all(struct import_order *order, struct bytes text)
+{
+    bool done = (order->jobs = cJSON_CreateArray()) != NULL;
+    for (size_t at = 0, size; done && at < text.size; at += size + 1) {
+        const char *from = (const char *)text.data + at, *end = memchr(from, '\n', text.size - at);
+        struct error ignored; /* the request of the line reports it */
+        cJSON *job = NULL;
+        size = end != NULL ? (size_t)(end - from) : text.size - at;
+        if (size == 0 || *from == '\r' || json_parse_request(from, size, &job, &ignored) != STATUS_OK)
+            continue;
+        const char *name = name_of(job);
+        (void)cJSON_AddItemToArray(order->jobs, job); /* allocates nothing */
+        if (name != NULL && map_get(&order->names, name, strlen(name)) == NULL)
+            done = map_put(&order->names, name, strlen(name), job, NULL) == STATUS_OK;
+    }
+    return done;
+}
+
+static const cJSON *find_parsed(const void *arg, const char *name)
+{
+    const struct import_order *order = arg;
+    return map_get(&order->names, name, strlen(name));
+}
+
+bool import_order_name_changing(struct import_order *order, struct bytes text, cJSON *job, bool above, bool below)
+{
+    const cJSON *other;
+    if ((!above && !below) || text.size > IMPORT_COMPARED_MAX || name_of(job) == NULL)
+        return true;
+    bool done =
+        (order->jobs != NULL || parse_all(order, text)) && (!above || job_file_name_sources(job, find_parsed, order));
+    const cJSON *own = find_parsed(order, name_of(job));
+    cJSON_ArrayForEach(other, order->jobs)
+        if (!done || !below || (other != own && !(done = job_file_name_user(job, other))))
+            break;
+    return done;
 }

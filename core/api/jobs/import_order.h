@@ -18,6 +18,8 @@ struct import_order {
     uint32_t count, capacity, taken;
     const struct job_node *examined; /* the newest node that import_order_prepare has seen */
     bool is_sorted;
+    cJSON *jobs;      /* all lines, once import_order_name_changing has needed them; NULL: not yet */
+    struct map names; /* of `jobs` */
 };
 
 void import_order_init(struct import_order *order);
@@ -32,5 +34,11 @@ must_use bool import_order_assume(struct import_order *order, const char *name, 
 must_use bool import_order_prepare(struct import_order *order, const struct state *state);
 /* False: there is no line, or the next one must wait. `is_idle`: all lines that were taken are done. */
 bool import_order_take(struct import_order *order, bool is_idle, struct import_line *ret);
+
+enum { IMPORT_COMPARED_MAX = 1 << 20 }; /* bytes of a request; in a longer one each line is checked alone */
+/* Adds to `job` which other jobs of the request's `text` change with it (base/job_file_values.h): those above it whose
+ * values it uses, or those below it that may use its values. */
+must_use bool import_order_name_changing(struct import_order *order, struct bytes text, cJSON *job, bool above,
+                                         bool below);
 
 #endif

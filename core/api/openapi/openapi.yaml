@@ -243,6 +243,8 @@ routes:
     takes: dry_run
     query:
       on_conflict: fail|skip|replace - what to do with a job that exists; default fail
+      allow_past: boolean - false refuses times that have passed; default true
+      show: boolean - true adds the job to each line
     body: application/x-ndjson
     "200": application/x-ndjson
   GET /api/v1/jobs/{job}:

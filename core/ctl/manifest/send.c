@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/job_file.h"
+#include "base/job_file_values.h"
 #include "base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/terminal/problem.h"
@@ -53,9 +54,41 @@ int manifest_sort_for_server(struct invocation *invocation, struct manifest *man
 
 /* --- one item --- */
 
-/* Remedies make the server accept an item: those of enum manifest_cut, and this one. All but MANIFEST_CUT_COMING follow
+/* Remedies make the server accept an item: those of enum manifest_cut, and these. All but MANIFEST_CUT_COMING follow
  * a refusal, because an unchanged job needs none, and older servers do not know allow_past. */
-enum { ALLOW_PAST = MANIFEST_CUT_PARENTS << 1 };
+enum { ALLOW_PAST = MANIFEST_CUT_PARENTS << 1, NAME_USERS = ALLOW_PAST << 1 };
+
+static const cJSON *find_in_files(const void *arg, const char *name)
+{
+    const struct manifest *manifest = arg;
+    const struct manifest_item *item = map_get(&manifest->names[KIND_JOB], name, strlen(name));
+    return item != NULL ? item->json : NULL;
+}
+
+/* `json` may lack parents, so the search begins with the item as the file has it. */
+static bool name_sources(const struct item_request *what, cJSON *json)
+{
+    cJSON *whole = cJSON_Duplicate(what->item->json, true);
+    const bool done = whole != NULL && job_file_name_sources(whole, find_in_files, what->manifest);
+    cJSON *names = cJSON_DetachItemFromObjectCaseSensitive(whole, "changing");
+    cJSON_Delete(whole);
+    cJSON_DeleteItemFromObjectCaseSensitive(json, "changing");
+    if (names == NULL || cJSON_AddItemToObject(json, "changing", names))
+        return done;
+    cJSON_Delete(names);
+    return false;
+}
+
+/* Tells the server which jobs change with this one. False: out of memory. */
+static bool name_changing(const struct item_request *what, unsigned remedies, cJSON *json)
+{
+    const struct manifest *manifest = what->manifest;
+    bool done = !what->dry_run || name_sources(what, json);
+    for (size_t i = 0; done && (remedies & NAME_USERS) != 0 && i < manifest->count; i++)
+        if (manifest->items[i].kind == KIND_JOB && &manifest->items[i] != what->item)
+            done = job_file_name_user(json, manifest->items[i].json);
+    return done;
+}
 
 static enum status write_body(const struct item_request *what, unsigned remedies, struct buffer *out, bool *ret_is_cut,
                               struct error *err)
@@ -69,6 +102,8 @@ static enum status write_body(const struct item_request *what, unsigned remedies
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
     if (what->item->kind == KIND_JOB)
         job_file_drop_enabled(json);
+    if (what->item->kind == KIND_JOB && !name_changing(what, remedies, json))
+        out->failed = STATUS_NO_MEMORY;
     json_print(out, json);
     cJSON_Delete(json);
     return out->failed == STATUS_OK
@@ -112,6 +147,8 @@ static unsigned remedies_for(const struct item_request *what, const struct respo
         remedies |= MANIFEST_CUT_CHANGING;
     if (what->dry_run && !item->has_cycle && job_file_is_cycle(problem)) /* an item before this one opens the cycle */
         remedies |= MANIFEST_CUT_PARENTS;
+    if (job_file_is_in_use(problem))
+        remedies |= NAME_USERS;
     cJSON_Delete(problem);
     return remedies;
 }

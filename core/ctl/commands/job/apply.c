@@ -8,6 +8,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/apply.h"
+#include "ctl/manifest/batch.h"
 #include "ctl/manifest/job_match.h"
 #include "ctl/manifest/send.h"
 #include "ctl/terminal/show.h"
@@ -214,17 +215,50 @@ static int apply_item(struct invocation *invocation, const struct manifest *mani
     return code;
 }
 
+/* Prints what a batch has done with the job. False: the job needs requests of its own. */
+static bool show_batched(struct invocation *invocation, const struct manifest *manifest, struct manifest_item *item,
+                         struct batch_result result, const cJSON *plan, int *ret_code)
+{
+    static const char *const words[2][BATCH_SKIPPED] = {{"", "created", "updated", "unchanged"},
+                                                        {"", "would be created", "would be updated", "unchanged"}};
+    const bool dry_run = arguments_switch(&invocation->arguments, "dry-run", false);
+    cJSON *job = cJSON_GetObjectItemCaseSensitive(result.line, "job");
+    cJSON *warnings = cJSON_GetObjectItemCaseSensitive(result.line, "warnings");
+    if (job == NULL || result.outcome == BATCH_SKIPPED || (plan != NULL && result.outcome != BATCH_UNCHANGED))
+        return false;
+    item->is_coming = dry_run && result.outcome == BATCH_CREATED;
+    item->is_changing = dry_run && result.outcome == BATCH_REPLACED;
+    manifest_drop_warnings(manifest, warnings);
+    manifest_drop_warnings(manifest, cJSON_GetObjectItemCaseSensitive(job, "warnings"));
+    show_warnings(item->label, warnings);
+    if (result.outcome == BATCH_UNCHANGED)
+        warn_of_failed(item, job);
+    *ret_code = plan != NULL ? EXIT_CODE_OK : show_item_done(invocation, KIND_JOB, job, words[dry_run][result.outcome]);
+    if (result.outcome == BATCH_REPLACED && !dry_run)
+        rollout_warn_of_open(invocation, job);
+    return true;
+}
+
 static int apply_items(struct invocation *invocation, struct manifest *manifest, cJSON *plan, bool *is_full)
 {
     int code = manifest_sort_for_server(invocation, manifest);
     if (code != EXIT_CODE_OK)
         return code;
+    const bool dry_run = plan != NULL || arguments_switch(&invocation->arguments, "dry-run", false);
+    struct batch *batch =
+        batch_new(invocation, manifest,
+                  &(struct batch_options){.on_conflict = "replace", .dry_run = dry_run, .shows_jobs = true});
     for (size_t i = 0; i < manifest->count && code != EXIT_CODE_UNREACHABLE; i++) {
-        int one = apply_item(invocation, manifest, &manifest->items[i], plan, is_full);
+        int one = EXIT_CODE_OK;
+        if (!show_batched(invocation, manifest, &manifest->items[i], batch_take(batch, i), plan, &one))
+            one = apply_item(invocation, manifest, &manifest->items[i], plan, is_full);
         code = one == EXIT_CODE_UNREACHABLE || code == EXIT_CODE_OK ? one : code;
+        if (batch_has(batch, i + 1) && code != EXIT_CODE_UNREACHABLE)
+            continue;
         int printed = invocation_print(invocation); /* shows the result at once, even if a later job takes long */
         code = code == EXIT_CODE_OK ? printed : code;
     }
+    batch_free(batch);
     return code;
 }
 

@@ -101,15 +101,22 @@ static int send(struct import *import, size_t at, bool last_try, bool *ret_again
     return code;
 }
 
-/* Creates, replaces or skips a job according to its fate. */
-static int carry_out(struct import *import, size_t at)
+/* Creates, replaces or skips a job according to its fate, unless a batch has done that. */
+static int carry_out(struct import *import, size_t at, struct batch_result batched)
 {
     struct import_item *item = &import->items[at];
     int code = EXIT_CODE_OK;
-    bool again = true;
+    bool again = batched.outcome == BATCH_NONE;
+    if (batched.outcome == BATCH_CREATED || batched.outcome == BATCH_REPLACED) {
+        item->fate = batched.outcome == BATCH_CREATED ? FATE_CREATE : FATE_REPLACE;
+        import_note_ping_url(item, &import->manifest.items[at], cJSON_GetObjectItemCaseSensitive(batched.line, "job"));
+    } else if (batched.outcome == BATCH_UNCHANGED) {
+        item->fate = FATE_UNCHANGED;
+    }
+    item->was_sent = batched.is_unknown && item->fate == FATE_CREATE;
     for (int i = 1; i <= IMPORT_TRIES && again && code == EXIT_CODE_OK; i++) {
         again = false;
-        if (i > 1)
+        if (i > 1 || batched.is_unknown)
             code = import_judge(import, at);
         if (code == EXIT_CODE_OK && !item->is_there && (item->fate == FATE_CREATE || item->fate == FATE_REPLACE))
             code = send(import, at, i == IMPORT_TRIES, &again);
@@ -125,31 +132,67 @@ static bool any_failed(const struct import *import)
     return false;
 }
 
-/* Runs both passes; returns an exit code. */
-static int import_all(struct import *import)
+/* The first item goes alone: its consistent read makes the server's state current for the batches. */
+static int check_all(struct import *import)
 {
-    size_t count = import->manifest.count, done = 0;
-    int code = manifest_sort_for_server(import->invocation, &import->manifest);
+    const struct batch_options options = {.on_conflict = import->on_conflict == ON_CONFLICT_SKIP ? "skip" : "replace",
+                                          .dry_run = true,
+                                          .is_restored = true};
+    struct batch *batch = batch_new(import->invocation, &import->manifest, &options);
+    int code = EXIT_CODE_OK;
     repeats_begin();
-    for (size_t i = 0; i < count && code == EXIT_CODE_OK; i++) {
+    for (size_t i = 0; i < import->manifest.count && code == EXIT_CODE_OK; i++) {
         show_progress(import, "checking", i);
-        code = import_judge(import, i);
+        if (i == 0 || !import_judge_batched(import, i, batch_take(batch, i)))
+            code = import_judge(import, i);
         import->manifest.items[i].is_coming = import->items[i].fate == FATE_CREATE;
         import->manifest.items[i].is_changing = import->items[i].fate == FATE_REPLACE;
     }
     import_clear_progress(import);
     repeats_end();
-    import->would = code != EXIT_CODE_OK || any_failed(import) ||
-                    arguments_switch(&import->invocation->arguments, "dry-run", false);
-    for (; done < count && code == EXIT_CODE_OK && !import->would; done++) {
+    batch_free(batch);
+    return code;
+}
+
+static bool is_to_write(const void *arg, size_t at)
+{
+    const struct import *import = arg;
+    return import->items[at].fate == FATE_CREATE || import->items[at].fate == FATE_REPLACE;
+}
+
+static int write_all(struct import *import)
+{
+    const struct batch_options options = {
+        .on_conflict = import->on_conflict == ON_CONFLICT_REPLACE ? "replace" : "fail",
+        .is_restored = true,
+        .wants = is_to_write,
+        .arg = import};
+    struct batch *batch = batch_new(import->invocation, &import->manifest, &options);
+    size_t count = import->manifest.count, done = 0;
+    int code = EXIT_CODE_OK;
+    for (; done < count && code == EXIT_CODE_OK; done++) {
         show_progress(import, "importing", done);
-        code = carry_out(import, done);
+        code = carry_out(import, done, batch_take(batch, done));
         import->manifest.items[done].is_coming = import->manifest.items[done].is_changing = false;
-        import_show_item(import, done);
+        import_show_item(import, done, code == EXIT_CODE_OK && batch_has(batch, done + 1));
     }
     import_clear_progress(import);
-    for (; !import->would && done < count; done++)
+    for (; done < count; done++)
         import->items[done].fate = FATE_NOT_DONE;
+    batch_free(batch);
+    return code;
+}
+
+/* Runs both passes; returns an exit code. */
+static int import_all(struct import *import)
+{
+    int code = manifest_sort_for_server(import->invocation, &import->manifest);
+    if (code == EXIT_CODE_OK)
+        code = check_all(import);
+    import->would = code != EXIT_CODE_OK || any_failed(import) ||
+                    arguments_switch(&import->invocation->arguments, "dry-run", false);
+    if (!import->would)
+        code = write_all(import);
     return code == EXIT_CODE_OK && any_failed(import) ? EXIT_CODE_REFUSED : code;
 }
 

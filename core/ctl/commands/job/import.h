@@ -4,6 +4,7 @@
 
 #include "base/progress.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/manifest/batch.h"
 
 enum on_conflict { ON_CONFLICT_FAIL, ON_CONFLICT_SKIP, ON_CONFLICT_REPLACE };
 
@@ -38,12 +39,15 @@ void import_clear_progress(struct import *import);
 /* Compares a job with the one on the server, asks the server whether it accepts the job, and sets `fate`. An exit
  * code other than OK ends the import. */
 int import_judge(struct import *import, size_t at);
+/* The same with the result of a batch of dry runs. False: the job needs import_judge. */
+bool import_judge_batched(struct import *import, size_t at, struct batch_result result);
 
 /* `stored`: the job as the server has stored it, or would store it. */
 void import_note_ping_url(struct import_item *item, const struct manifest_item *job, const cJSON *stored);
 
-/* Prints the result of one job at once, so that it is visible after an interruption. */
-void import_show_item(struct import *import, size_t at);
+/* Prints the result of one job at once, so that it is visible after an interruption; with `more_follow` together with
+ * the next one. */
+void import_show_item(struct import *import, size_t at, bool more_follow);
 /* Prints the end: everything in JSON and YAML, otherwise the totals. Returns an exit code. */
 int import_show_end(struct import *import);
 

@@ -137,6 +137,35 @@ static int judge_present(struct import *import, size_t at, const char *path, cJS
     return code;
 }
 
+static bool has_any_mask(const struct manifest_item *job)
+{
+    struct buffer places;
+    buffer_init(&places, MASKED_TEXT_MAX);
+    const bool found = job_append_masked(&places, job->json, NULL) > 0;
+    buffer_deinit(&places);
+    return found;
+}
+
+bool import_judge_batched(struct import *import, size_t at, struct batch_result result)
+{
+    static const enum import_fate fates[] = {[BATCH_CREATED] = FATE_CREATE,
+                                             [BATCH_REPLACED] = FATE_REPLACE,
+                                             [BATCH_UNCHANGED] = FATE_UNCHANGED,
+                                             [BATCH_SKIPPED] = FATE_SKIP};
+    const struct manifest_item *job = &import->manifest.items[at];
+    const bool is_written = result.outcome == BATCH_CREATED || result.outcome == BATCH_REPLACED;
+    if (result.outcome == BATCH_NONE || (is_written && has_any_mask(job)))
+        return false;
+    if (result.outcome == BATCH_REPLACED &&
+        (import->on_conflict != ON_CONFLICT_REPLACE || cJSON_HasObjectItem(job->json, "ping")))
+        return false; /* the message, or the news about its ping_url, need the stored job */
+    import->items[at].fate = fates[result.outcome];
+    if (result.outcome == BATCH_CREATED)
+        import_note_ping_url(&import->items[at], job, cJSON_GetObjectItemCaseSensitive(result.line, "job"));
+    warn_once(import, at, cJSON_GetObjectItemCaseSensitive(result.line, "warnings"));
+    return true;
+}
+
 int import_judge(struct import *import, size_t at)
 {
     const struct manifest_item *job = &import->manifest.items[at];

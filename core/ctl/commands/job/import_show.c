@@ -62,14 +62,14 @@ static bool is_text(const struct import *import)
     return import->invocation->format == FORMAT_TABLE || import->invocation->format == FORMAT_NAME;
 }
 
-void import_show_item(struct import *import, size_t at)
+void import_show_item(struct import *import, size_t at, bool more_follow)
 {
     if (!is_text(import))
         return;
     if (import->invocation->out_is_terminal)
         import_clear_progress(import);
     append_item(import, at);
-    if (invocation_print(import->invocation) != EXIT_CODE_OK)
+    if (!more_follow && invocation_print(import->invocation) != EXIT_CODE_OK)
         import->invocation->out.failed = STATUS_OK; /* the error was reported; the import continues */
 }
 
