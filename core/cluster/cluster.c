@@ -236,6 +236,15 @@ static void on_driven(void *arg)
     membership_follow(cluster->membership);
 }
 
+/* Not through the timer: the turn of the loop ends with the write to the log, and the offers belong into it. */
+static void on_reported(void *arg, struct bytes command, uint64_t index)
+{
+    struct cluster *cluster = arg;
+    const struct leader_ops *leader = &cluster->config.leader;
+    if (leader->reported != NULL && leader->reported(leader->arg, command, index))
+        run_leader(cluster);
+}
+
 static void on_progressed(void *arg)
 {
     run_leader(arg);
@@ -295,6 +304,7 @@ static enum status open_consensus(struct cluster *cluster, struct error *err)
                 .replaced = on_replaced,
                 .look = on_look,
                 .driven = on_driven,
+                .reported = on_reported,
                 .progressed = on_progressed,
                 .expire = on_expire,
                 .settled = on_settled,

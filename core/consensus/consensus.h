@@ -30,6 +30,8 @@ struct consensus_ops {
      * follows. */
     void (*changes)(void *arg, const struct state_changes *changes, struct state_position applied);
     void (*answered)(void *arg);
+    /* The leader has appended a report. The callback may propose; that shares the report's write to the log. */
+    void (*reported)(void *arg, struct bytes command, uint64_t index);
     void (*lead)(void *arg, bool is_leader);           /* status.is_leader has changed */
     void (*led)(void *arg, bool is_led, bool is_news); /* the leader, or the connection to it, may have changed */
     /* The log has stored that this node belongs to that cluster. */

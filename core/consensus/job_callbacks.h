@@ -24,6 +24,8 @@ struct leader_ops {
     /* Leader: proposes what is due (with cluster_propose). Returns the wall-clock time of the next call; INT64_MAX:
      * not before the next change. Called at that time and after every applied transaction. */
     int64_t (*run)(void *arg, int64_t now_ms);
+    /* Leader: it has appended this report of a node. True: `run` has something to do at once. May be NULL. */
+    bool (*reported)(void *arg, struct bytes command, uint64_t index);
     /* Only with lease_timeout_ms. A member's heartbeat was confirmed. Returns false if its session is over; the answer
      * tells the member. */
     bool (*beat)(void *arg, const char *node, uint64_t session, bool is_announced, bool is_behind);

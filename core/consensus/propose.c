@@ -109,7 +109,12 @@ enum status consensus_propose(struct consensus *consensus, enum proposal_class c
                               struct waiter waiter, struct error *err)
 {
     assert(command.size >= COMMAND_HEADER_SIZE);
-    return append(consensus, command, waiter, class == PROPOSE_CLIENT ? consensus_deadline_ns(consensus) : 0, err);
+    const struct consensus_ops *ops = &consensus->config.ops;
+    const uint64_t deadline_ns = class == PROPOSE_CLIENT ? consensus_deadline_ns(consensus) : 0;
+    enum status status = append(consensus, command, waiter, deadline_ns, err);
+    if (status == STATUS_OK && class == PROPOSE_REPORT && ops->reported != NULL)
+        ops->reported(ops->arg, command, raft_last(consensus->raft).index);
+    return status;
 }
 
 uint64_t consensus_find_edit(const struct consensus *consensus, struct bytes command)

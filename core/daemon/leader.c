@@ -8,6 +8,7 @@
 #include "base/turn.h"
 #include "cluster/members.h"
 #include "cluster/node.h"
+#include "scheduler/offers.h"
 #include "secrets/variable.h"
 #include "state/rows/members.h"
 #include "state/selection.h"
@@ -195,6 +196,12 @@ static int64_t on_run(void *arg, int64_t now)
     return backup < next ? backup : next;
 }
 
+static bool on_reported(void *arg, struct bytes command, uint64_t index)
+{
+    struct leader *leader = arg;
+    return scheduler_appended(leader->scheduler, command, index, cluster_state(leader->cluster));
+}
+
 /* --- nodes --- */
 
 static int64_t monotonic_ms(const struct leader *leader)
@@ -279,6 +286,7 @@ struct leader_ops leader_ops(struct leader *leader)
     return (struct leader_ops){.changes = on_changes,
                                .lead = on_lead,
                                .run = on_run,
+                               .reported = on_reported,
                                .beat = on_beat,
                                .silent = on_silent,
                                .reload = on_reload,

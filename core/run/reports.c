@@ -210,11 +210,18 @@ static void on_reports_due(uv_timer_t *timer)
     drain_step(runner);
 }
 
+/* Further steps may wait for the end of a step, so it waits only for a command that is on its way. */
+static bool is_urgent(const struct runner *runner)
+{
+    const struct attempt *first = runner->reports.head;
+    return first->trigger == TRIGGER_DEPENDENCY && first->phase == ATTEMPT_FINISHED && !reports_in_flight(runner);
+}
+
 /* True: the last command was just sent, and the timer sends the next one. */
 static bool is_too_soon(struct runner *runner)
 {
     uint64_t now_ms = uv_now(runner->config.loop), next_ms = runner->reports.sent_ms + SPACING_MS;
-    if (runner->handles == NULL || runner->reports.sent_ms == 0 || now_ms >= next_ms)
+    if (runner->handles == NULL || runner->reports.sent_ms == 0 || now_ms >= next_ms || is_urgent(runner))
         return false;
     if (!uv_is_active((uv_handle_t *)&runner->handles->reports))
         (void)uv_timer_start(&runner->handles->reports, on_reports_due, next_ms - now_ms, 0); /* cannot fail */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "scheduler/scheduler_internal.h"
+#include "scheduler/offers_internal.h"
 
 /* A flight names an event by its key, in the place of an execution's id. */
 static struct id item_of(const struct event_key *key)
@@ -144,6 +144,19 @@ static void add_homes(struct scheduler *s, struct job *job, struct trigger_run *
         command->homes[command->home_count++] = (struct trigger_home){.execution = command->execution};
 }
 
+bool step_can_be_judged(const struct job *job)
+{
+    return job->schedule != NULL || job->rules->given.exclude.size + job->rules->given.only.size == 0;
+}
+
+enum reason step_refusal(struct scheduler *s, struct job *job, int64_t scheduled_ms, int64_t now_ms)
+{
+    int64_t ignored;
+    if (job_leaves_out(s, job, scheduled_ms))
+        return REASON_CALENDAR;
+    return job_is_paused(s, job->serial, now_ms, &ignored) ? REASON_PAUSED : REASON_NONE;
+}
+
 bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_cause *cause,
                      struct pending_event *const *events, int64_t now_ms)
 {
@@ -158,8 +171,8 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
             break; /* what is missing there is tried again: apply takes the events once */
         events[i]->in_flight = true;
     }
-    if (cause->trigger == TRIGGER_DEPENDENCY && events[0]->is_of_round && job_leaves_out(s, job, cause->scheduled_ms))
-        command.reason = REASON_CALENDAR;
+    if (cause->trigger == TRIGGER_DEPENDENCY && events[0]->is_of_round)
+        command.reason = step_refusal(s, job, cause->scheduled_ms, now_ms);
     else if (cause->trigger == TRIGGER_DEPENDENCY && job_is_paused(s, job->serial, now_ms, &ignored))
         command.reason = REASON_PAUSED;
     if (demand_is_for_all(job->demand))
@@ -254,8 +267,8 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
         return follow(s, following, event);
     if (event->kind == EVENT_START && has_rules && job->enabled) {
         struct caused_event item = {.key = event->key, .is_last = true};
-        if (job->schedule == NULL && job->rules->given.exclude.size + job->rules->given.only.size > 0)
-            return true; /* its calendars need the time zone for which the job is held */
+        if (!step_can_be_judged(job))
+            return true;
         cause.events = &item;
         flush(s, following); /* one command is built at a time */
         return trigger_propose(s, job, &cause, &event, now_ms);

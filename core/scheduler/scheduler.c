@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "scheduler/scheduler_internal.h"
+#include "scheduler/offers_internal.h"
 #include "state/restores.h"
 
 /* --- the index --- */
@@ -497,6 +497,7 @@ static void drop_rows(struct scheduler *s)
     demands_deinit(s);
     shares_deinit(s);
     events_clear(s);
+    offers_forget(s);
     backfills_clear(s);
     resources_deinit(s);
     fleet_deinit(s);
@@ -685,6 +686,7 @@ void scheduler_lead(struct scheduler *s, bool leading)
     for (uint32_t i = 0; i < FLIGHTS_MAX; i++)
         if (s->flights[i].used)
             flight_release(s, &s->flights[i]);
+    offers_forget(s);
     leases_begin(s);
     passes_forget(s);
 }
@@ -715,6 +717,7 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_slots,
         rewinds_propose(s, now_ms);
         slots_propose(s, now_ms);
     }
+    offers_propose(s, now_ms);
     sweep_propose(s, now_ms);
     for (uint32_t i = 0; i < s->command_count; i++)
         s->commands[i].command = (struct bytes){s->arena.data + s->offsets[i], s->offsets[i + 1] - s->offsets[i]};

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "state/offers.h"
+
 #include "state/rows/fields.h"
 #include "state/rows/record_internal.h"
 
@@ -42,8 +44,9 @@ static uint16_t own_count(enum command_type type)
         return COMMAND_FIELD_KEPT - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_PING)
         return COMMAND_FIELD_RID - COMMAND_FIELD_OWN + 1;
-    return type == COMMAND_DRAIN || type == COMMAND_NODE_UP || type == COMMAND_FOLLOW || type == COMMAND_JOB_DELETE ? 1
-                                                                                                                    : 0;
+    if (type == COMMAND_FOLLOW)
+        return COMMAND_FIELD_OFFERS - COMMAND_FIELD_OWN + 1;
+    return type == COMMAND_DRAIN || type == COMMAND_NODE_UP || type == COMMAND_JOB_DELETE ? 1 : 0;
 }
 
 /* The member that a field of struct audit_entry belongs to; NULL: it is another field. */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/apply/copies/copies.h"
+#include "state/apply/rounds/offers.h"
 #include "state/apply/rounds/rounds_internal.h"
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
@@ -410,26 +411,33 @@ static enum status take_step(struct apply *a, struct triggering *t, const struct
     return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(start->round)) : status;
 }
 
+/* Adds the parents that the event names to state->context. */
+static enum status take_start(struct apply *a, struct triggering *t, const struct event_key *key)
+{
+    struct buffer *parents = &a->state->context;
+    struct event_row event;
+    enum status status = load_event(a, key, &event);
+    if (status)
+        return status;
+    buffer_append(parents, event.executions.data, event.executions.size);
+    if (parents->failed)
+        return apply_buffer_failed(a, parents, "a list of runs");
+    t->extras.parents = buffer_bytes(parents);
+    if (!id_is_zero(&event.round))
+        status = take_step(a, t, &event);
+    return status ? status : remove_event(a, key);
+}
+
 /* The events START that the run answers name its parents. */
 static enum status take_starts(struct apply *a, struct triggering *t)
 {
-    struct buffer *parents = &a->state->context;
     enum status status = STATUS_OK;
-    buffer_clear(parents);
+    buffer_clear(&a->state->context);
     for (uint32_t i = 0; i < t->cause.event_count && !status; i++) {
         struct event_key key = caused_event_at(&a->own, i).key;
-        struct event_row event;
-        status = load_event(a, &key, &event);
-        if (status)
-            return status;
-        buffer_append(parents, event.executions.data, event.executions.size);
-        if (!id_is_zero(&event.round))
-            status = take_step(a, t, &event);
-        if (!status)
-            status = remove_event(a, &key);
+        status = take_start(a, t, &key);
     }
-    t->extras.parents = buffer_bytes(parents);
-    return !status && parents->failed ? apply_buffer_failed(a, parents, "a list of runs") : status;
+    return status;
 }
 
 /* Refuses the entry where what it answers is gone. */
@@ -456,6 +464,39 @@ static enum status take_cause(struct apply *a, struct triggering *t)
     return status;
 }
 
+static enum status create_runs(struct apply *a, struct triggering *t)
+{
+    const struct trigger_run *command = t->command;
+    if (!id_is_zero(&t->start.round) && (command->reason == REASON_CALENDAR || !t->spec->enabled))
+        return round_pass_over(a, &t->start, command->reason == REASON_CALENDAR ? REASON_CALENDAR : REASON_DISABLED);
+    const bool on_all = t->spec->placement == PLACEMENT_ALL && t->skipped_as == REASON_NONE; /* one run says why */
+    t->count = on_all ? command->home_count : 1;
+    enum status status = on_all ? trigger_on_all(a, t) : trigger_on_any(a, t);
+    return status ? status : save_marks(a, t->spec->serial, t->marks);
+}
+
+enum status trigger_by_offer(struct apply *a, const struct event_key *start, const struct offer *offer)
+{
+    const struct trigger_run command = {.execution = offer->execution, .node = offer->node, .reason = offer->reason};
+    struct job_spec spec;
+    struct job_marks marks;
+    struct triggering t = {.command = &command,
+                           .spec = &spec,
+                           .marks = &marks,
+                           .cause = {.trigger = TRIGGER_DEPENDENCY, .scheduled_ms = offer->scheduled_ms}};
+    bool is_known = false;
+    enum status status = execution_is_known(a, &offer->execution, &is_known);
+    if (!status)
+        status = load_spec(a, offer->serial, &spec);
+    if (status || is_known || spec.version != offer->job_version || spec.placement == PLACEMENT_ALL)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    buffer_clear(&a->state->context);
+    status = need_marks(a, spec.serial, &marks);
+    if (!status)
+        status = take_start(a, &t, start);
+    return status ? status : create_runs(a, &t);
+}
+
 static enum status trigger(struct apply *a, struct triggering *t)
 {
     const struct trigger_run *command = t->command;
@@ -466,14 +507,7 @@ static enum status trigger(struct apply *a, struct triggering *t)
     if (on_all != (command->home_count > 0))
         return apply_refuse(a, STATUS_STALE);
     enum status status = take_cause(a, t);
-    if (status || a->result->status)
-        return status;
-    if (!id_is_zero(&t->start.round) && (command->reason == REASON_CALENDAR || !t->spec->enabled))
-        return round_pass_over(a, &t->start, command->reason == REASON_CALENDAR ? REASON_CALENDAR : REASON_DISABLED);
-    on_all = on_all && t->skipped_as == REASON_NONE; /* one run says why */
-    t->count = on_all ? command->home_count : 1;
-    status = on_all ? trigger_on_all(a, t) : trigger_on_any(a, t);
-    return status ? status : save_marks(a, t->spec->serial, t->marks);
+    return status || a->result->status ? status : create_runs(a, t);
 }
 
 enum status apply_trigger(struct apply *a)

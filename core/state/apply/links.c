@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/map.h"
+#include "state/apply/rounds/offers.h"
 #include "state/apply/rounds/rounds_internal.h"
 #include "state/rows/members.h"
 
@@ -424,5 +425,8 @@ enum status apply_follow(struct apply *a)
         if (status)
             return status;
     }
-    return reader_done(&a->body) ? STATUS_OK : apply_malformed(a);
+    const struct bytes offers = a->own.values[COMMAND_FIELD_OFFERS - COMMAND_FIELD_OWN];
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    return offers.data != NULL ? follow_with_offers(a, offers) : STATUS_OK;
 }

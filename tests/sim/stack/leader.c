@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "schedule/schedule.h"
+#include "scheduler/offers.h"
 
 enum {
     CALLS_MAX = 64,
@@ -44,6 +45,8 @@ void stack_noop(struct sim *sim, const struct node *node, uint8_t out[STACK_NOOP
     buffer_deinit(&buffer);
 }
 
+static void schedule_due(struct sim *sim, struct node *node);
+
 bool leader_forward(struct sim *sim, const struct node *from, struct buffer *command, struct raft_log_id *ret_at)
 {
     struct node *leader = leader_node(sim);
@@ -60,7 +63,15 @@ bool leader_forward(struct sim *sim, const struct node *from, struct buffer *com
     stamp(sim, leader, command);
     TRACE(sim, leader, "command %d of %s", (int)command_type_of(buffer_bytes(command)),
           from != NULL ? node_name(sim, from->id) : "a user");
-    return propose(sim, leader, buffer_bytes(command), ret_at != NULL ? ret_at : &at);
+    if (!propose(sim, leader, buffer_bytes(command), &at))
+        return false;
+    if (ret_at != NULL)
+        *ret_at = at;
+    const struct stack *stack = leader->stack;
+    if (stack != NULL && stack->scheduler != NULL && stack->lead_term == at.term &&
+        scheduler_appended(stack->scheduler, buffer_bytes(command), at.index, stack->state) && sim_below(sim, 4) > 0)
+        schedule_due(sim, leader); /* otherwise other entries may come between the report and its offers */
+    return true;
 }
 
 /* --- the scheduler --- */

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state/apply/rounds/offers.h"
 #include "state/apply/rounds/rounds_internal.h"
 #include "state/rows/members.h"
 
@@ -236,6 +237,7 @@ static enum status pass_by(struct apply *a, const struct step *arrived, const st
                        false);
 }
 
+/* BUSY: nothing has changed, because the job needs the times of the source. */
 static enum status arrive(struct apply *a, const struct arrival *arrival, uint64_t serial)
 {
     const struct step *arrived = &arrival->step;
@@ -256,8 +258,11 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
     const uint32_t parent_count = (uint32_t)spec.rules.depends_count;
     bool is_join = parent_count > 1 && !spec.rules.depends_any, is_reached = (step.row.flags & STEP_IS_COLLECTED) == 0;
     status = is_join && is_new ? round_reaches(a, arrived, serial, &is_reached) : STATUS_OK;
-    if (status || (is_join && !is_reached))
-        return status || !spec.enabled ? status : collect_end(a, arrival, serial, parent_count);
+    if (status || (is_join && !is_reached && !spec.enabled))
+        return status;
+    if (is_join && !is_reached)
+        return arrival->times.next_ms == SOURCE_TIMES_UNKNOWN.next_ms ? STATUS_BUSY
+                                                                      : collect_end(a, arrival, serial, parent_count);
     if (is_new || (arrived->row.flags & ROUND_IS_REPAIR) != 0) {
         step.row.scheduled_ms = arrived->row.scheduled_ms;
         step.row.origin = arrived->row.origin;
@@ -268,17 +273,21 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
                                                       : arrive_at_all(a, arrived, &step, is_new, parent_count);
 }
 
-/* *ret_is_done false: the budget is used up. */
+/* *ret_is_done false: the budget is used up, or the next dependent needs the times of the source. */
 static enum status visit_dependents(struct apply *a, struct arrival *arrival, uint32_t *budget, bool *ret_is_done)
 {
     struct step *step = &arrival->step;
     uint64_t dependent = (uint64_t)step->row.followed;
     enum status status = STATUS_OK;
     for (; !status && *budget > 0; --*budget) {
-        status = next_link(a, LINK_CHILD, step->serial, dependent, &dependent);
+        uint64_t next = 0;
+        status = next_link(a, LINK_CHILD, step->serial, dependent, &next);
         if (!status)
-            status = arrive(a, arrival, dependent);
+            status = arrive(a, arrival, next);
+        dependent = status ? dependent : next;
     }
+    if (status == STATUS_BUSY && arrival->times.next_ms == SOURCE_TIMES_UNKNOWN.next_ms)
+        status = STATUS_OK;
     *ret_is_done = status == STATUS_NOT_FOUND;
     step->row.followed = *ret_is_done ? INT64_MAX : (int64_t)dependent;
     return status && !*ret_is_done ? status : save_step(a, step);
