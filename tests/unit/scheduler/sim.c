@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scheduler/offers.h"
+
 #include <chronos/executor.h>
 
 #include "base/zoneinfo.h"
@@ -422,6 +424,8 @@ static void report(struct sim *sim, struct sim_event *event)
         run->finished_attempt = event->attempt;
     report_encode(&item, 1, &command);
     propose(sim, buffer_bytes(&command), 0, 0, NULL);
+    sim->poke |=
+        scheduler_appended(sim->scheduler, buffer_bytes(&command), sim->index + sim->entries_on_way, sim->state);
     buffer_deinit(&command);
     free_event(event);
 }

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "state/offers.h"
 #include <time.h>
 #include <unistd.h>
 
@@ -424,6 +426,23 @@ static void load_table(struct world *w, enum state_table table, struct table_row
     state_view_end(&view);
 }
 
+/* Offers for any jobs, behind the entry that wrote this event; some do not fit. */
+static void gen_offers(struct world *w, const struct event_key *key, const struct event_row *event, struct buffer *out)
+{
+    static const enum reason reasons[] = {REASON_PAUSED, REASON_CALENDAR};
+    struct offer_list offers = {.index = load_be64(key->bytes)};
+    struct job_row job;
+    for (uint32_t i = 0; i < JOBS && offers.count < OFFERS_MAX; i++)
+        if (i != NOTIFIER && find_job(w, &w->jobs[i], &job) && chance(w, 90))
+            offers.items[offers.count++] = (struct offer){.serial = job.serial,
+                                                          .job_version = job.version + chance(w, 5),
+                                                          .scheduled_ms = event->scheduled_ms + chance(w, 5),
+                                                          .execution = fixture_id(w->f),
+                                                          .reason = chance(w, 10) ? reasons[below(w, 2)] : REASON_NONE,
+                                                          .node = any_node(w)};
+    offers_encode(&offers, out);
+}
+
 /* Answers any event as a leader would. */
 static void gen_answer(struct world *w, struct buffer *out)
 {
@@ -440,6 +459,9 @@ static void gen_answer(struct world *w, struct buffer *out)
     if (event.kind == EVENT_START) {
         cause.scheduled_ms = event.scheduled_ms;
         is_made = chance(w, 95) && gen_caused(w, (uint64_t)event.serial, &cause, out);
+    } else if (event.kind == EVENT_DEPENDENTS && !id_is_zero(&event.round) && chance(w, 40)) {
+        gen_offers(w, &item.key, &event, out);
+        is_made = true;
     } else if (event.kind != EVENT_DEPENDENTS && event.kind != EVENT_LAST && chance(w, 30) &&
                find_job(w, &w->jobs[NOTIFIER], &notifier)) {
         cause.trigger = TRIGGER_NOTIFICATION;
