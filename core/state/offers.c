@@ -12,7 +12,7 @@ void offers_encode(const struct offer_list *offers, struct buffer *out)
         put_u64(&field, offer->serial);
         put_u32(&field, offer->job_version);
         put_i64(&field, offer->scheduled_ms);
-        buffer_append(&field, offer->execution.bytes, ID_SIZE);
+        buffer_append(&field, offer->execution.bytes, sizeof offer->execution.bytes);
         put_u8(&field, (uint8_t)offer->reason);
         put_string(&field, offer->node.name);
         put_u64(&field, offer->node.session);
@@ -33,7 +33,7 @@ bool offers_decode(struct bytes field, struct offer_list *ret)
         *offer = (struct offer){.serial = take_u64(&r)};
         offer->job_version = take_u32(&r);
         offer->scheduled_ms = take_i64(&r);
-        take_raw(&r, offer->execution.bytes, ID_SIZE);
+        take_raw(&r, offer->execution.bytes, sizeof offer->execution.bytes);
         offer->reason = (enum reason)take_u8(&r);
         take_string(&r, offer->node.name, sizeof offer->node.name);
         offer->node.session = take_u64(&r);
