@@ -44,7 +44,7 @@ class Batches(CtlCase):
         path = self.lines(jobs)
         out, err = self.ctl("job", "apply", "-f", path, code=REFUSED)
         self.assertEqual((out.count(" unchanged "), out.count(" updated "), self.job("j5")["version"]), (len(jobs) - 3, 1, 2))
-        self.assertRegex(err, r'(?s)job "j6".*schedule.*job "j7".*timeout')
+        self.assertRegex(err, r'(?s)job "j7": timeout.*job "j6": schedule')
         self.assertEqual(self.job("j6")["version"], 1)
         self.assertIn("j5", self.out("job", "diff", "-f", self.lines(plain()), code=DIFFERENT))
 
