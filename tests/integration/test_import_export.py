@@ -361,8 +361,9 @@ class Interrupted(TransferCase):
         self.assertTrue(self.through(take, words=("--on-conflict", "replace"))[0].endswith("4 created, 1 replaced\n"))
 
     def test_killed_and_repeated(self):
-        text = "".join(f"- {{name: j{i}, schedule: '@daily', command: 'true'}}\n" for i in range(600))
-        path = self.file("jobs.yaml", text)
+        """A batch has about 170 of these jobs. Each result names the file, so those of two batches fill the pipe."""
+        text = "".join(f"- {{name: j{i}, schedule: '@daily', command: 'true {'x' * 3000}'}}\n" for i in range(600))
+        path = self.file("j" * 200 + ".yaml", text)
         process = subprocess.Popen([str(CTL), "-s", self.server, "job", "import", "-f", path], stdout=subprocess.PIPE)
         try:
             for _ in range(20):
@@ -376,7 +377,7 @@ class Interrupted(TransferCase):
         last = self.out("job", "import", "-f", path).splitlines()[-1]
         created, unchanged = map(int, re.fullmatch(r"600 jobs: (\d+) created, (\d+) unchanged", last).groups())
         self.assertEqual(created + unchanged, 600)
-        self.assertIn(unchanged - done, (0, 1))  # one more request may have been sent already
+        self.assertIn(unchanged - done, range(180))  # one more batch may have been sent already
         self.assertEqual(len(self.jobs()), 600)
 
     def test_a_server_that_goes_away(self):
