@@ -26,6 +26,7 @@ class Approval(CtlCase):
     @classmethod
     def setUpClass(cls):
         cls.node = Node(environment={"CHRONOS_SERVER_PUBLIC_URL": PUBLIC_URL})
+        cls.addClassCleanup(cls.node.close)
         tokens = cls.node.work / "tokens"
         tokens.write_text(f"root:{hashlib.sha256(ROOT_TOKEN.encode()).hexdigest()}\n")
         tokens.chmod(0o600)
