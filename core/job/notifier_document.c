@@ -42,12 +42,17 @@ static int64_t event_bits(const char *name)
     return bits;
 }
 
+static bool is_for_pagerduty(const cJSON *config)
+{
+    const char *form = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "form"));
+    return form != NULL && strcmp(form, "pagerduty") == 0;
+}
+
 /* The bit of `deleted` says that the list was made at level 3: see notifier_events. By default PagerDuty gets no
  * `approval`, because nothing would resolve that incident. */
 static int64_t read_events(const struct fields *fields, uint32_t level)
 {
-    const char *form = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(field_get(fields, "config"), "form"));
-    const bool pages = form != NULL && strcmp(form, "pagerduty") == 0;
+    const bool pages = is_for_pagerduty(field_get(fields, "config")) || is_for_pagerduty(field_get(fields, "webhook"));
     const cJSON *list = field_get(fields, "on"), *event;
     const int64_t blocked = INT64_C(1) << EVENT_BLOCKED, approval = INT64_C(1) << EVENT_APPROVAL,
                   of_level_3 = blocked | approval | INT64_C(1) << EVENT_HELD;

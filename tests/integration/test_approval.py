@@ -38,6 +38,10 @@ class Approval(CtlCase):
         cls.tokens = {name: cls.node.post("/api/v1/tokens", {"name": name, "role": "operator", **more}).json["token"]
                       for name, more in people.items()}
 
+    def tearDown(self):
+        for job in sorted(self.node.get("/api/v1/jobs").json["jobs"], key=lambda job: job["id"], reverse=True):  # dependents first
+            self.node.delete(f"/api/v1/jobs/{job['id']}?cancel=true")
+
     def ask(self, who, method, path, body=None, **headers):
         return self.node.request(method, f"/api/v1/{path}", body, headers={"Authorization": f"Bearer {self.tokens[who]}", **headers})
 
@@ -111,10 +115,22 @@ class Approval(CtlCase):
         self.post("cy", f"executions/{self.barred('load', 'ann', 'bob')}/approve")
         self.assertEqual(self.last("report", 2)["status"], "success")
 
+    def test_a_resume_asks_again_and_binds_who_resumed(self):
+        self.make("extract")
+        self.make("load", "extract", approval={"others_only": True})
+        round_id = self.post("ann", "jobs/extract/trigger")["id"]
+        self.post("bob", f"executions/{self.barred('load', 'ann')}/approve")
+        wait_for(lambda: self.node.get(f"/api/v1/rounds/{round_id}").json["status"] == "success", "the end of the round")
+        self.post("bob", f"rounds/{round_id}/resume", {"from": ["extract"]})
+        run = self.barred("load", "ann", "bob")
+        self.assertEqual(self.node.get(f"/api/v1/rounds/{round_id}").json["reason"], "approval")
+        self.post("cy", f"rounds/{round_id}/cancel")
+        self.assertEqual(self.node.ended(run)["approval"]["state"], "withdrawn")
+
     def test_others_only_binds_who_began_a_backfill(self):
         self.make("extract", schedule="0 0 1 1 *", timezone="UTC", approval={"others_only": True})
         self.make("load", "extract", approval={"others_only": True})
-        self.post("ann", "jobs/extract/backfills", {"from": "2019-12-31T00:00:00Z", "to": "2020-01-02T00:00:00Z"})
+        self.post("ann", "jobs/extract/backfill", {"from": "2019-12-31T00:00:00Z", "to": "2020-01-02T00:00:00Z"})
         for job in ("extract", "load"):
             self.post("bob", f"executions/{self.barred(job, 'ann')}/approve")
         self.assertEqual(self.last("load")["status"], "success")
