@@ -41,6 +41,10 @@ static const struct route *const tables[] = {
     job_params_routes,
     backfill_routes,
     schedule_routes,
+    /* calls/ */
+    call_add_routes,
+    call_list_routes,
+    call_change_routes,
     /* resources/ */
     calendar_and_lock_routes,
     pause_routes,

@@ -115,7 +115,7 @@ static enum status put_audit(struct dump *dump, struct json_writer *w, struct by
 static bool is_plain(enum state_table table)
 {
     return table != STATE_RESOURCES && table != STATE_EVENTS && table != STATE_BACKFILLS &&
-           table != STATE_IDEMPOTENCY && table != STATE_FLEET;
+           table != STATE_IDEMPOTENCY && table != STATE_FLEET && table != STATE_CALLS;
 }
 
 static enum status put_row(struct dump *dump, struct json_writer *w, enum state_table table, struct bytes key,

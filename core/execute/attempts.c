@@ -127,6 +127,7 @@ static struct attempt *copy_run(const struct open_run *run)
     attempt->trigger = run->trigger;
     attempt->pinned = run->pinned;
     attempt->fencing_number = (uint64_t)run->extras.fencing_number;
+    attempt->call_id = run->extras.call_id;
     attempt->scheduled_ms = run->scheduled_ms;
     memcpy(attempt->job_name, run->job_name, sizeof attempt->job_name);
     if (copy_text(run->overrides, &attempt->overrides, &attempt->overrides_size) &&

@@ -10,6 +10,7 @@
 #include "execute/run_values.h"
 #include "execute/secret_forms.h"
 #include "options/value_places.h"
+#include "state/calls/calls.h"
 
 /* --- overrides --- */
 
@@ -235,6 +236,9 @@ static void write_idempotency_key(struct run_environment *env, const struct atte
         time_format(attempt->scheduled_ms, slot);
         (void)snprintf(env->idempotency_key, sizeof env->idempotency_key, "%s:%s%s%s", env->job_id, slot,
                        attempt->pinned ? ":" : "", attempt->pinned ? node_id : "");
+        return;
+    case TRIGGER_CALL:
+        id_format(CALL_ID_PREFIX, &attempt->call_id, env->idempotency_key);
         return;
     default:
         (void)snprintf(env->idempotency_key, sizeof env->idempotency_key, "%s%s%s", env->execution_id,

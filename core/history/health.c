@@ -209,6 +209,12 @@ static void judge_failure(struct judging *j)
     set(j->health, HEALTH_FAILING, row->failed.since_ms, &row->failed.execution);
     memcpy(j->health->nodes, row->failed.nodes, sizeof j->health->nodes);
     j->health->count = j->marks.failures > 0 ? j->marks.failures : 1;
+    if (!j->health->is_quarantined && j->marks.failures == 0 && row->failed_calls > 0) {
+        j->health->count = row->failed_calls;
+        say(j->health, "failed calls: %" PRId64 "; repeat or drop them%s%s", row->failed_calls,
+            row->failed.error[0] != '\0' ? ". The newest: " : "", row->failed.error);
+        return;
+    }
     if (!j->health->is_quarantined) {
         say_failure(j);
         return;

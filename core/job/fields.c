@@ -277,6 +277,7 @@ const struct job_field job_fields[] = {
      .help = "Number of runs that are running or waiting. Runs that wait for an earlier run of the job do not count."},
     {.name = "open_runs", ANSWER,
      .help = "While runs wait: how many are `running` and `waiting`, and the most frequent `reason`. Not in lists."},
+    {.name = "call_counts", ANSWER, .help = "While the job has calls: how many are `waiting`, `running` and `failed`."},
     {.name = "ping_url", ANSWER,
      .help = "The URL that receives the pings of a job with `ping`. A new job that is sent with one keeps it."},
     {.name = "held", ANSWER, .help = "Why this node cannot read the schedule, for example a missing time zone file."},

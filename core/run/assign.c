@@ -27,6 +27,7 @@ static struct run_assignment describe(const struct runner *runner, const struct 
                                         .trigger = run->trigger,
                                         .scheduled_ms = run->scheduled_ms,
                                         .fencing_number = (uint64_t)run->extras.fencing_number,
+                                        .call_id = run->extras.call_id,
                                         .outlives_lease = job->outlives_lease,
                                         .timeout_ms = job->timeout_ms,
                                         .grace_ms = runner->config.grace_ms,

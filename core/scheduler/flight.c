@@ -119,6 +119,9 @@ static void release_item(struct scheduler *s, enum command_type type, const unio
     case COMMAND_RESOURCE_DELETE:
         pause_release(s, &item->execution);
         break;
+    case COMMAND_CALLS_TAKE:
+        calls_release(s, item->serial);
+        break;
     case COMMAND_BACKFILL:
         backfill_release(s, &item->execution);
         break;

@@ -160,6 +160,7 @@ static void set_mark(struct scheduler *s, struct job *job, const struct job_mark
         job->next_ms = INT64_MAX;
     scheduler_queue_job(s, job);
     scheduler_attend(s, job);
+    calls_follow_job(s, job->serial);
 }
 
 /* `sign`: +1 adds the job to the counts, -1 removes it. */
@@ -341,6 +342,7 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
     case CHANGE_JOB_DELETED:
         if ((job = scheduler_job(s, change->serial)) != NULL)
             free_job(s, job);
+        calls_follow_job(s, change->serial);
         s->events_ms = INT64_MIN;
         break;
     case CHANGE_MARKS:
@@ -363,10 +365,12 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
         break;
     case CHANGE_ROUND:
     case CHANGE_HOST_SETUP:
-    case CHANGE_CALLS:
     case CHANGE_HOST_RUN:
     case CHANGE_DROPPED:
     case CHANGE_PLUGIN:
+        break;
+    case CHANGE_CALLS:
+        must_be(calls_changed(s, change->serial, change->row));
         break;
     case CHANGE_TALLY:
         must_be(tally_changed(s, change->serial, change->row));
@@ -501,6 +505,7 @@ static void drop_rows(struct scheduler *s)
     backfills_clear(s);
     resources_deinit(s);
     fleet_deinit(s);
+    calls_deinit(s);
 }
 
 static void init_rows(struct scheduler *s)
@@ -527,6 +532,7 @@ static void init_rows(struct scheduler *s)
     map_init(&s->backfills);
     resources_init(s);
     fleet_init(s);
+    calls_init(s);
     s->events_ms = INT64_MAX;
     s->orphans = s->recalls = s->gated = s->paused = (struct run_list){.count = 0};
 }
@@ -630,6 +636,8 @@ enum status scheduler_load(struct scheduler *s, struct state_view *view, struct 
     s->is_loading = false;
     s->executions = state_count_executions(view);
     enum status status = fleet_load(s, view, err);
+    if (status == STATUS_OK)
+        status = calls_load(s, view, err);
     return status != STATUS_OK ? status : load_times(s, view, err);
 }
 
@@ -716,6 +724,7 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_slots,
     if (decide_slots) {
         rewinds_propose(s, now_ms);
         slots_propose(s, now_ms);
+        calls_propose(s, now_ms);
     }
     offers_propose(s, now_ms);
     sweep_propose(s, now_ms);
@@ -752,6 +761,8 @@ static int64_t next_of_rules(const struct scheduler *s)
         next = watched_next_ms(s);
     if (fleet_next_ms(s) < next)
         next = fleet_next_ms(s);
+    if (s->call_turns.count > 0 && heap_peek(&s->call_turns)->key < next)
+        next = heap_peek(&s->call_turns)->key;
     if (warning != NULL && warning->key < next)
         next = warning->key;
     return silence != NULL && silence->key - s->now.stamp_ahead_ms < next ? silence->key - s->now.stamp_ahead_ms : next;

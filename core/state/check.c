@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "state/calls/rows_internal.h"
 #include "state/copies/keys_internal.h"
 #include "state/hosts/keys_internal.h"
 #include "state/rows/audit.h"
@@ -261,6 +262,15 @@ static void check_hosts(struct check *c, struct bytes key, struct bytes row)
         PROBLEM(c, key, "the row of %s that it needs is not there", state_table_name(table));
 }
 
+/* The calls of a deleted job go in steps. */
+static void check_call(struct check *c, struct bytes key, struct bytes row)
+{
+    const struct calls_key needed = calls_row_needs(key, row);
+    if (!is_there(c, STATE_CALLS, CALLS_BYTES(needed)) &&
+        is_there(c, STATE_SCHED, (struct bytes){needed.bytes + 1, SERIAL_KEY_SIZE}))
+        PROBLEM(c, key, "the row of calls that it needs is not there");
+}
+
 static void check_relations(struct check *c, struct bytes key, struct bytes row)
 {
     switch (c->table) {
@@ -326,6 +336,8 @@ static void check_relations(struct check *c, struct bytes key, struct bytes row)
         check_hosts(c, key, row);
         return;
     case STATE_CALLS:
+        check_call(c, key, row);
+        return;
     case STATE_RESOURCES:
     case STATE_EVENTS:
     case STATE_EXECUTIONS: /* their jobs may be deleted */

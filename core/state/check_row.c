@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "state/copies/keys_internal.h"
+#include "state/calls/rows_internal.h"
 #include "state/hosts/keys_internal.h"
 #include "state/rows/alerts.h"
 #include "state/rows/audit.h"
@@ -286,7 +287,7 @@ enum status state_check_row(enum state_table table, struct bytes key, struct byt
     static_assert(sizeof checks / sizeof checks[0] == STATE_HOSTS, "each table has its check");
     assert(table < STATE_TABLE_COUNT);
     if (table == STATE_CALLS)
-        return error_set(err, STATUS_CORRUPT, "this version of Chronos knows no such row");
+        return calls_check_row(key, row, err);
     if (table == STATE_INVENTORY && is_inventory_key(key))
         return inventory_check_row(key, row, err);
     if (table == STATE_COPIES)

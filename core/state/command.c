@@ -187,7 +187,7 @@ void put_tagged_header(struct buffer *out, enum command_type type)
     put_i64(out, 0); /* the wall clock */
 }
 
-static void put_nodes(struct buffer *out, const struct placement_node *nodes, uint32_t node_count)
+void put_nodes(struct buffer *out, const struct placement_node *nodes, uint32_t node_count)
 {
     assert(node_count <= COMMAND_NODES_MAX);
     put_u8(out, (uint8_t)node_count);

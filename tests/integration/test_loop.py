@@ -359,6 +359,15 @@ def backfills(c, admin):
     c.ask("DELETE", f"jobs/stuck/backfills/{begun}")
 
 
+def calls(c, admin):
+    path = "jobs/stuck/calls"
+    c.ask("POST", path, {"calls": [{"key": f"{i:0128}", "group": f"{i:064}", "delay": "72h"} for i in range(LIMITS["CALLS_PER_REQUEST_MAX"])]})
+    c.get(f"{path}?limit=1000", f"{path}?status=running&limit=1000", f"{path}/{0:0128}")
+    c.ask("DELETE", f"{path}/{0:0128}")
+    for action in ("repeat", "drop"):
+        c.ask("POST", f"{path}/{action}", {"keys": [f"{i:0128}" for i in range(LIMITS["CALLS_PER_REQUEST_MAX"])]})
+
+
 def pings(c, admin):
     name = f"ping-of-{c.name}"
     c.ask("POST", "jobs", {"name": name, "tags": {"team": "a"}, "ping": {"every": "1d"}})
@@ -419,7 +428,7 @@ def bad_input(c, admin):
                 c.send(method, path, body)
 
 
-CASES = (the_node, events, lists_of_jobs, reads_of_jobs, changes_of_jobs, imports, runs, hosts, backfills, pings, resources, pauses,
+CASES = (the_node, events, lists_of_jobs, reads_of_jobs, changes_of_jobs, imports, runs, hosts, backfills, calls, pings, resources, pauses,
          tokens_and_sessions, snapshots, bad_input)
 
 

@@ -74,14 +74,15 @@ static uint32_t replicated_bytes(const struct supervisor *s)
 static enum status add_attempt(struct supervisor *s, const struct clock *clock, struct error *err)
 {
     const struct run_assignment *a = s->given.assignment;
-    struct open_run run = {.execution = a->execution,
-                           .job = a->job_id,
-                           .job_version = a->job_version,
-                           .trigger = a->trigger,
-                           .scheduled_ms = a->scheduled_ms,
-                           .attempt = a->attempt,
-                           .pinned = a->is_on_all,
-                           .extras = {.fencing_number = (int64_t)a->fencing_number, .round = a->round}};
+    struct open_run run = {
+        .execution = a->execution,
+        .job = a->job_id,
+        .job_version = a->job_version,
+        .trigger = a->trigger,
+        .scheduled_ms = a->scheduled_ms,
+        .attempt = a->attempt,
+        .pinned = a->is_on_all,
+        .extras = {.fencing_number = (int64_t)a->fencing_number, .call_id = a->call_id, .round = a->round}};
     memcpy(run.job_name, a->job_name, sizeof run.job_name);
     s->budget.limit_bytes = CAPTURED_TOTAL_MAX;
     attempts_init(&s->attempts, clock, &s->budget, a->captured_output_bytes, replicated_bytes(s), wake, s);

@@ -17,6 +17,7 @@
 #include "job/links.h"
 #include "job/masks.h"
 #include "job/references.h"
+#include "scheduler/calls.h"
 #include "state/selection.h"
 
 static_assert(ETAG_HEADER_SIZE >= DECIMAL_TEXT_SIZE + sizeof "ETag: \"\"\r\n" - 1, "every version fits");
@@ -146,8 +147,13 @@ enum status job_write_stored(const struct api *api, struct state_view *view, con
 void job_write_next(const struct api *api, uint64_t serial, struct buffer *out)
 {
     int64_t next_ms;
+    const struct call_counts *calls = scheduler_job_calls(api->config.scheduler, serial);
     const char *held = scheduler_job_held(api->config.scheduler, serial);
     append_time(out, "next_run", scheduler_job_next(api->config.scheduler, serial, &next_ms) ? next_ms : 0);
+    if (calls != NULL)
+        buffer_appendf(out, ",\"call_counts\":{\"waiting\":%lld,\"running\":%lld,\"failed\":%lld}",
+                       (long long)calls->of[CALL_WAITING], (long long)calls->of[CALL_RUNNING],
+                       (long long)calls->of[CALL_FAILED]);
     if (held[0] != '\0') {
         struct json_writer w = json_writer_on(out);
         buffer_append_string(out, ",\"held\":");

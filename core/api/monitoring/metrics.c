@@ -9,6 +9,7 @@
 #include "api/monitoring/events.h"
 #include "api/monitoring/host_metrics.h"
 #include "api/monitoring/monitoring_internal.h"
+#include "scheduler/calls.h"
 
 static void gauge(struct buffer *out, const char *name, const char *help, double value)
 {
@@ -126,6 +127,11 @@ static void scheduler_metrics(const struct api *api, struct buffer *out)
     gauge(out, "chronos_open_runs", "Runs that have not ended.", stats.open_runs);
     gauge(out, "chronos_runs_ready", "Runs that wait for a node.", stats.ready);
     gauge(out, "chronos_runs_backoff", "Runs that wait for their next attempt.", stats.backoff);
+    const struct call_counts calls = scheduler_all_calls(api->config.scheduler);
+    gauge(out, "chronos_calls_waiting", "Calls that have not started.", (double)calls.of[CALL_WAITING]);
+    gauge(out, "chronos_calls_running", "Calls that have an open run.", (double)calls.of[CALL_RUNNING]);
+    gauge(out, "chronos_calls_failed", "Failed calls that nobody has repeated or dropped.",
+          (double)calls.of[CALL_FAILED]);
     counter(out, "chronos_slots_decided_total", "Due times for which the scheduler proposed a run.",
             stats.decided_slots);
     counter(out, "chronos_decisions_stale_total", "Decisions that were repeated, because the state had changed.",

@@ -20,6 +20,7 @@ parameters:
     execution: ExecutionId
     version: integer 1.. - version of the job
     backfill: BackfillId
+    call: text - key of a call
     node: text - node_id of a member
     snapshot: text - id of a snapshot
     executor: text - name of an executor
@@ -370,6 +371,41 @@ routes:
     id: endBackfill
     summary: Start no more runs of a backfill
     "204":
+  POST /api/v1/jobs/{job}/calls:
+    id: addCalls
+    summary: Add calls, or change waiting ones; all or none
+    takes: Idempotency-Key
+    body: NewCall or NewCalls
+    "202": AddedCalls
+    sends: Idempotency-Replayed
+    refuses: 409
+  GET /api/v1/jobs/{job}/calls:
+    id: listCalls
+    summary: The calls of a job; waiting ones by group and time, failed ones by key
+    takes: limit cursor
+    query:
+      status: waiting|running|failed - default waiting
+      group: text
+    "200": CallPage
+  GET /api/v1/jobs/{job}/calls/{call}:
+    id: getCall
+    summary: Read the waiting call with this key, or else the running or failed one
+    "200": Call
+  DELETE /api/v1/jobs/{job}/calls/{call}:
+    id: deleteCall
+    summary: Delete the waiting and failed calls with this key
+    "204":
+    refuses: 409
+  POST /api/v1/jobs/{job}/calls/repeat:
+    id: repeatCalls
+    summary: Run failed calls again
+    body?: FailedCalls
+    "200": CallCount
+  POST /api/v1/jobs/{job}/calls/drop:
+    id: dropCalls
+    summary: Delete failed calls
+    body?: FailedCalls
+    "200": CallCount
   GET /api/v1/jobs/{job}/executions:
     id: listJobExecutions
     summary: The runs of a job, newest first
@@ -1269,6 +1305,43 @@ types:
     total: integer
     left_out: integer
 
+  # --- calls ---
+  NewCall:
+    key?: text 1..CALL_KEY_MAX - default a new one
+    group?: text 1..CALL_GROUP_MAX
+    at?: time - default now
+    delay?: duration - instead of at
+    params?: map of any
+  NewCalls:
+    calls: list 1..CALLS_PER_REQUEST_MAX of NewCall
+  AddedCalls:
+    keys: list of text
+  Call:
+    key: text
+    group: text or null
+    at: time
+    params: map of any
+    status: waiting|running|failed
+    idempotency_key: text
+    execution_id: ExecutionId or null - its newest run
+    error: text or null
+    attempts: integer
+  CallPage:
+    calls: list of Call
+    next_cursor: text or null
+  FailedCalls:
+    keys?: list 1..CALLS_PER_REQUEST_MAX of text - default all
+    group?: text
+  CallCount:
+    count: integer
+  CallCounts:
+    waiting: integer
+    running: integer
+    failed: integer
+  RunCall:
+    key: text
+    group: text or null
+
   # --- executions ---
   ExecutionId: text matching ^exec_[0-9a-z]{26}$
   Execution:
@@ -1299,6 +1372,7 @@ types:
     typical_ms?: integer or null - with overview=true; usual duration of the job
     context?: any - events of a notification
     approval?: RunApproval
+    call?: RunCall - with the trigger call
     host?: text or null - of a job that runs on one host
     hosts?: RoundCounts - of a job that runs on all its hosts
   Attempt:
@@ -2066,6 +2140,7 @@ job_answers:
   last_status: RunStatus or null
   running: integer
   open_runs: OpenRuns
+  call_counts: CallCounts
   ping_url: text
   held: text
   health: JobHealth
@@ -2096,6 +2171,8 @@ examples:
   NewBackfill: {from: "2026-12-01T00:00:00Z", to: "2026-12-02T00:00:00Z"}
   NewCalendar: {timezone: Europe/Berlin, days: ["12-25", "12-26"]}
   NewLock: {capacity: 2}
+  NewCall: {key: trial-4711, delay: 72h}
+  FailedCalls: {group: acme}
   NewPause: {tags: {team: backend}, reason: maintenance}
   NewNotifier: {"on": [failed], webhook: "https://chat.example.com/hook"}
   NewVariable: {value: db.example.com}
@@ -2134,6 +2211,7 @@ examples:
   leader_id: chronos-1
   id: chronos-1
   snapshot: snapshot-1234
+  call: trial-4711
   executor: shell
   calendar: holidays
   lock: database

@@ -5,6 +5,8 @@
 
 #include "ctl/client/invocation.h"
 
+extern const struct command command_call_add, command_call_list, command_call_get, command_call_delete,
+    command_call_repeat, command_call_drop;
 extern const struct command_set chronosctl_commands;
 
 extern const struct command command_job_list, command_job_get, command_job_create, command_job_update, command_job_edit,

@@ -7,6 +7,7 @@
 #include "state/apply/apply_internal.h"
 #include "state/apply/approval.h"
 #include "state/apply/copies/copies.h"
+#include "state/calls/apply_internal.h"
 #include "state/level.h"
 #include "state/inventory/apply_internal.h"
 
@@ -142,8 +143,9 @@ static enum status dispatch(struct apply *a, enum command_type type)
     case COMMAND_APPROVE:
         return a->is_level_3 ? apply_approve(a) : apply_malformed(a);
     case COMMAND_CALLS:
+        return a->is_level_3 ? apply_calls(a) : apply_malformed(a);
     case COMMAND_CALLS_TAKE:
-        break;
+        return a->is_level_3 ? apply_calls_take(a) : apply_malformed(a);
     }
     return error_set(a->err, STATUS_NOT_IMPLEMENTED,
                      "the command has type %u, written by a newer version of Chronos; skipping it would let the "

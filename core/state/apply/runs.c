@@ -3,6 +3,7 @@
 
 #include "state/apply/approval.h"
 #include "state/apply/rounds/rounds_internal.h"
+#include "state/calls/apply_internal.h"
 #include "state/rows/recall.h"
 
 /* --- ends of runs --- */
@@ -163,6 +164,8 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
     if (a->is_tagged)
         note_times(a, marks, run, end);
     status = publish_closed(a, run, was_open, end);
+    if (!status && run->trigger == TRIGGER_CALL)
+        return call_end_run(a, run, marks, end);
     if (status || a->is_level_3)
         return status ? status : round_end_run(a, run, marks, end);
     uint32_t failures = marks->failures;

@@ -57,7 +57,8 @@ const char *reason_sentence(enum reason reason)
 
 int64_t run_waits_since(enum run_trigger trigger, int64_t scheduled_ms, const struct id *execution)
 {
-    bool is_older = trigger == TRIGGER_BACKFILL || trigger == TRIGGER_REPLAY || trigger == TRIGGER_DEPENDENCY;
+    bool is_older = trigger == TRIGGER_BACKFILL || trigger == TRIGGER_REPLAY || trigger == TRIGGER_DEPENDENCY ||
+                    trigger == TRIGGER_CALL;
     return is_older ? id_time_ms(execution) : scheduled_ms;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "state/approval.h"
+#include "state/calls/calls.h"
 #include "state/hosts/rollout.h"
 #include "state/rows/record_internal.h"
 #include "state/rows/values.h"
@@ -134,6 +135,7 @@ static void write_cause(struct json_writer *w, const struct run_extras *extras)
         json_array_end(w);
     }
     values_write(w, "params", extras->params);
+    call_write_of_run(w, extras);
     if (extras->context.size > 0) {
         json_key(w, "context");
         json_raw(w, extras->context.data, extras->context.size);

@@ -205,6 +205,8 @@ static void mirror_change(struct mirror *mirror, const struct state_change *chan
         assert_int_not_equal(change->host, 0);
         return;
     case CHANGE_ALERT:
+    case CHANGE_CALLS: /* its row may be empty */
+        return;
     case CHANGE_TALLY:
     case CHANGE_RESOURCE:
     case CHANGE_EVENT:
@@ -214,7 +216,6 @@ static void mirror_change(struct mirror *mirror, const struct state_change *chan
     case CHANGE_ROLLOUT:
     case CHANGE_HOST_RUN:
     case CHANGE_COPY:
-    case CHANGE_CALLS:
     case CHANGE_ROUND:
     case CHANGE_PAUSED_NAME:
     case CHANGE_PLUGIN:

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/apply/rounds/rounds_internal.h"
+#include "state/calls/apply_internal.h"
 #include "state/rows/members.h"
 
 /* --- rows --- */
@@ -276,11 +277,12 @@ static enum status count_success(struct apply *a, uint64_t serial, struct job_ma
     if (!status)
         status = host_health_sum(a, serial, result->scheduled_ms, &hosts);
     const bool is_missed = counts && has_missed_hosts(result);
-    bool has_recovered = counts;
+    bool has_recovered = counts, has_failed_calls = false;
     if (!status) {
         struct health_row health = before;
         has_recovered = recovers(&health, marks, result, &hosts, counts);
-        if (has_recovered)
+        has_failed_calls = health.failed_calls > 0;
+        if (has_recovered && !has_failed_calls)
             CLEAR(&health, TROUBLE_FAILED, failed);
         clear_skips(&health, result);
         if (is_missed) { /* the row of misses goes on */
@@ -293,7 +295,8 @@ static enum status count_success(struct apply *a, uint64_t serial, struct job_ma
     }
     if (status && status != STATUS_NOT_FOUND)
         return status;
-    status = has_recovered && marks->failures > 0 ? report(a, serial, result, EVENT_RECOVERED, 1) : STATUS_OK;
+    status = has_recovered && marks->failures > 0 && !has_failed_calls ? report(a, serial, result, EVENT_RECOVERED, 1)
+                                                                       : STATUS_OK;
     if (has_recovered) {
         marks->failures = 0;
         marks->flags &= (uint16_t)~MARKS_IS_UNTOLD;
@@ -362,7 +365,7 @@ static void follow_hosts(struct health_row *health, const struct host_troubles *
         hosts->ran_ms >= before.missed.scheduled_ms)
         CLEAR(health, TROUBLE_MISSED, missed);
     follow_missed_hosts(health, &before, hosts);
-    if (!hosts->has_failure && hosts->ran_ms >= health->failed.scheduled_ms)
+    if (!hosts->has_failure && hosts->ran_ms >= health->failed.scheduled_ms && health->failed_calls == 0)
         CLEAR(health, TROUBLE_FAILED, failed);
 }
 
@@ -396,6 +399,29 @@ enum status count_backlog(struct apply *a, uint64_t serial, struct job_marks *ma
     if (!status && !fails && (result->has_success || recovers))
         status = count_result(a, serial, marks, RUN_SUCCESS, newest.scheduled_ms, &newest.execution);
     return status || !fails || !has_failure ? status : count_streak(a, serial, marks, result);
+}
+
+/* --- calls: one `failed` for the first failed call, and one `recovered` when none is left --- */
+
+enum status health_count_calls(struct apply *a, uint64_t serial, const struct job_marks *marks, int64_t failed,
+                               const struct job_result *failure)
+{
+    const struct job_result none = {.end.status = RUN_SUCCESS, .scheduled_ms = a->wall_ms, .error = "", .nodes = ""};
+    struct health_row health;
+    enum status status = load_health(a, serial, &health);
+    if (status || health.failed_calls == failed)
+        return status;
+    const bool is_alone = marks->failures == 0 && (marks->flags & MARKS_IS_QUARANTINED) == 0; /* no other failure */
+    const bool recovers = failed == 0 && is_alone;
+    health.failed_calls = failed;
+    if (failure != NULL && (is_alone || (health.troubles & TROUBLE_FAILED) == 0))
+        set_failed(&health, failure);
+    if (recovers)
+        CLEAR(&health, TROUBLE_FAILED, failed);
+    status = save_health(a, serial, &health);
+    if (!status && failure != NULL && failed == 1)
+        return report(a, serial, failure, EVENT_FAILED, 1);
+    return status || !recovers ? status : report(a, serial, &none, EVENT_RECOVERED, 1);
 }
 
 /* --- other troubles --- */

@@ -12,6 +12,7 @@
 
 #include "base/codec.h"
 #include "base/file.h"
+#include "state/calls/calls.h"
 #include "state/hosts/commands.h"
 #include "state/copies/commands.h"
 #include "state/inventory/inventory.h"
@@ -232,6 +233,17 @@ static void fill_copies(struct fixture *f)
     assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
 }
 
+static void fill_calls(struct fixture *f)
+{
+    struct job_spec spec = spec_named("called");
+    struct buffer command = command_buffer();
+    struct id job;
+    calls_begin(&command, CALLS_PUT, create_job(f, &spec, &job));
+    calls_add(&command, &(struct call){.key = "k", .group = "g"});
+    calls_end(&command);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
+}
+
 /* Fills every table, also by retention, edits and deletion. */
 static void fill(struct fixture *f)
 {
@@ -283,6 +295,7 @@ static void fill(struct fixture *f)
     fill_level3(f);
     fill_hosts(f, &node);
     fill_copies(f);
+    fill_calls(f);
     for (int table = 0; table < STATE_TABLE_COUNT; table++)
         assert_int_not_equal(count_rows(f, (enum state_table)table), 0);
 }

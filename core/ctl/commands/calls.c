@@ -1,0 +1,398 @@
+/* call add, list, get, delete, repeat and drop. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/json.h"
+#include "base/limits.h"
+#include "ctl/arguments/when.h"
+#include "ctl/client/resolve.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/terminal/show.h"
+
+enum { SHOWN_DEFAULT = 50, BATCH_BYTES = 48 * 1024, BODY_MAX = 1 << 20 };
+
+#define refuse(...) (complain("", __VA_ARGS__), EXIT_CODE_REFUSED)
+
+/* Writes the path of the job's calls, with `tail` as a further segment if it is not NULL. Deinitialise it in any case.
+ */
+static int calls_path(struct invocation *invocation, const char *tail, struct buffer *ret)
+{
+    char reference[REFERENCE_SIZE] = "";
+    const int code = resolve_job(invocation, invocation->arguments.operands[0], reference);
+    api_path(ret, "jobs", reference, tail != NULL ? "/calls/" : "/calls");
+    if (tail != NULL)
+        path_append(ret, tail);
+    return code;
+}
+
+static bool wants_document(const struct invocation *invocation)
+{
+    return invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML;
+}
+
+static int post(struct invocation *invocation, const char *prefix, const struct buffer *path, const struct buffer *body,
+                cJSON **ret)
+{
+    if (body->failed)
+        return refuse("%sthe request is too large", prefix);
+    return rest_json(invocation, prefix, &(struct request){.method = "POST", .path = path->data, .body = body->data},
+                     ret, NULL);
+}
+
+static void write_flag(struct json_writer *w, const struct arguments *arguments, const char *name)
+{
+    if (arguments_has(arguments, name))
+        json_member_string(w, name, arguments_text(arguments, name));
+}
+
+/* --- add --- */
+
+static int write_time(struct invocation *invocation, struct json_writer *w)
+{
+    const char *text = arguments_text(&invocation->arguments, "at");
+    struct when_zone zone;
+    struct when when;
+    struct error err;
+    if (text == NULL)
+        return EXIT_CODE_OK;
+    when_zone_open(NULL, &zone);
+    const enum status status = when_parse(text, zone.zone, invocation->now_ms, WHEN_FUTURE, &when, &err);
+    when_zone_close(&zone);
+    if (status)
+        return complain_usage("--at: %s", err.message);
+    json_member_time(w, "at", when.at_ms);
+    return EXIT_CODE_OK;
+}
+
+static int write_params(const struct arguments *arguments, struct json_writer *w)
+{
+    size_t cursor = 0;
+    json_key(w, "params");
+    json_object_begin(w);
+    for (const char *pair; (pair = arguments_next(arguments, "param", &cursor)) != NULL;) {
+        char name[128];
+        const size_t size = strcspn(pair, "=");
+        if (pair[size] == '\0' || size >= sizeof name)
+            return complain_usage("--param takes NAME=VALUE");
+        memcpy(name, pair, size);
+        name[size] = '\0';
+        json_member_string(w, name, pair + size + 1);
+    }
+    json_object_end(w);
+    return EXIT_CODE_OK;
+}
+
+static int add_one(struct invocation *invocation, const struct buffer *path, struct buffer *body)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    struct json_writer w = json_writer_on(body);
+    cJSON *answer = NULL;
+    json_object_begin(&w);
+    write_flag(&w, arguments, "key");
+    write_flag(&w, arguments, "group");
+    write_flag(&w, arguments, "delay");
+    int code = write_time(invocation, &w);
+    if (code != EXIT_CODE_OK || (code = write_params(arguments, &w)) != EXIT_CODE_OK)
+        return code;
+    json_object_end(&w);
+    code = post(invocation, "", path, body, &answer);
+    const char *key = cJSON_GetStringValue(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "keys"), 0));
+    if (code == EXIT_CODE_OK && wants_document(invocation))
+        code = invocation_show(invocation, answer);
+    else if (key != NULL)
+        buffer_appendf(&invocation->out, invocation->format == FORMAT_NAME ? "%s\n" : "call %s added\n", key);
+    cJSON_Delete(answer);
+    return code;
+}
+
+struct batches {
+    const struct buffer *path;
+    struct buffer *body;
+    int64_t line, added, count; /* `count`: calls in `body` */
+};
+
+static int send_batch(struct invocation *invocation, struct batches *b)
+{
+    char prefix[96];
+    cJSON *answer = NULL;
+    if (b->count == 0)
+        return EXIT_CODE_OK;
+    buffer_append_string(b->body, "]}");
+    (void)snprintf(prefix, sizeof prefix, "after %" PRId64 " calls that were added: ", b->added);
+    const int code = post(invocation, b->added > 0 ? prefix : "", b->path, b->body, &answer);
+    cJSON_Delete(answer);
+    buffer_clear(b->body);
+    b->added += b->count;
+    b->count = 0;
+    return code;
+}
+
+static int add_line(struct invocation *invocation, struct batches *b, const char *line, size_t size)
+{
+    cJSON *call = NULL;
+    struct error err;
+    b->line++;
+    if (line[strspn(line, " \t\r\n")] == '\0')
+        return EXIT_CODE_OK;
+    if (json_parse(line, size, &call, &err) != STATUS_OK)
+        return refuse("line %" PRId64 " is no JSON (%s); %" PRId64 " calls were added", b->line, err.message, b->added);
+    buffer_append_string(b->body, b->count++ == 0 ? "{\"calls\":[" : ",");
+    json_print(b->body, call);
+    cJSON_Delete(call);
+    return b->count == CALLS_PER_REQUEST_MAX || b->body->size >= BATCH_BYTES ? send_batch(invocation, b) : EXIT_CODE_OK;
+}
+
+static int add_lines(struct invocation *invocation, struct batches *b, FILE *file)
+{
+    char *line = NULL;
+    size_t capacity = 0;
+    int code = EXIT_CODE_OK;
+    for (ssize_t size; code == EXIT_CODE_OK && (size = getline(&line, &capacity, file)) > 0;)
+        code = add_line(invocation, b, line, (size_t)size);
+    free(line);
+    if (code == EXIT_CODE_OK && ferror(file))
+        return refuse("cannot read the file; %" PRId64 " calls were added", b->added);
+    return code == EXIT_CODE_OK ? send_batch(invocation, b) : code;
+}
+
+static int add_file(struct invocation *invocation, const char *name, struct batches *b)
+{
+    static const char *const others[] = {"key", "group", "at", "delay", "param"};
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+        if (arguments_has(&invocation->arguments, others[i]))
+            return complain_usage("--%s does not go with --file; each line has its own", others[i]);
+    FILE *file = strcmp(name, "-") == 0 ? stdin : fopen(name, "re");
+    if (file == NULL)
+        return refuse("%s: %s", name, strerror(errno));
+    const int code = add_lines(invocation, b, file);
+    if (file != stdin)
+        (void)fclose(file); /* it was only read */
+    if (code == EXIT_CODE_OK)
+        buffer_appendf(&invocation->out,
+                       wants_document(invocation) ? "{\"count\": %" PRId64 "}\n" : "calls added: %" PRId64 "\n",
+                       b->added);
+    return code;
+}
+
+static int run_call_add(struct invocation *invocation)
+{
+    const char *file = arguments_text(&invocation->arguments, "file");
+    struct buffer path, body;
+    buffer_init(&body, BODY_MAX);
+    int code = calls_path(invocation, NULL, &path);
+    if (code == EXIT_CODE_OK)
+        code = file != NULL ? add_file(invocation, file, &(struct batches){.path = &path, .body = &body})
+                            : add_one(invocation, &path, &body);
+    buffer_deinit(&path);
+    buffer_deinit(&body);
+    return code;
+}
+
+/* --- list, get --- */
+
+static void add_row(struct table *table, const cJSON *call)
+{
+    const char *status = member_string(call, "status");
+    const cJSON *params = cJSON_GetObjectItemCaseSensitive(call, "params");
+    struct buffer text;
+    buffer_init(&text, CELL_TEXT_MAX);
+    if (cJSON_GetArraySize(params) > 0)
+        json_print(&text, params);
+    table_cell(table, CELL_PLAIN, member_string(call, "key"));
+    table_cell(table, CELL_PLAIN, member_string(call, "group"));
+    table_cell(table, CELL_PLAIN, member_string(call, "at"));
+    table_cell(table, show_status_style(status), status);
+    table_cell(table, CELL_PLAIN, text.data);
+    table_cell(table, CELL_PLAIN, member_string(call, "execution_id"));
+    table_cell(table, CELL_PLAIN, member_string(call, "error"));
+    buffer_deinit(&text);
+}
+
+/* `first` and the calls that follow it. */
+static int show_calls(struct invocation *invocation, const cJSON *answer, const cJSON *first)
+{
+    static const char *const headers[] = {"KEY", "GROUP", "AT", "STATUS", "PARAMETERS", "RUN", "ERROR", NULL};
+    struct table table;
+    if (wants_document(invocation))
+        return invocation_show(invocation, answer);
+    if (invocation->format == FORMAT_NAME) {
+        for (const cJSON *call = first; call != NULL && member_string(call, "key") != NULL; call = call->next)
+            buffer_appendf(&invocation->out, "%s\n", member_string(call, "key"));
+        return EXIT_CODE_OK;
+    }
+    table_init(&table, headers);
+    for (const cJSON *call = first; call != NULL; call = call->next)
+        add_row(&table, call);
+    return invocation_table(invocation, &table);
+}
+
+static int run_call_list(struct invocation *invocation)
+{
+    static const char *const filters[] = {"status", "group"};
+    const struct arguments *arguments = &invocation->arguments;
+    struct buffer path;
+    cJSON *answer = NULL;
+    int code = calls_path(invocation, NULL, &path);
+    for (size_t i = 0; i < sizeof filters / sizeof filters[0]; i++)
+        if (arguments_has(arguments, filters[i]))
+            query_append(&path, filters[i], arguments_text(arguments, filters[i]));
+    if (code == EXIT_CODE_OK)
+        code = rest_list(invocation, path.data, "calls", arguments_number(arguments, "limit", SHOWN_DEFAULT), &answer);
+    if (code == EXIT_CODE_OK)
+        code = show_calls(invocation, answer, cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "calls"), 0));
+    cJSON_Delete(answer);
+    buffer_deinit(&path);
+    return code;
+}
+
+static int run_call_get(struct invocation *invocation)
+{
+    struct buffer path;
+    cJSON *answer = NULL;
+    int code = calls_path(invocation, invocation->arguments.operands[1], &path);
+    if (code == EXIT_CODE_OK)
+        code = rest_json(invocation, "", &(struct request){.method = "GET", .path = path.data}, &answer, NULL);
+    if (code == EXIT_CODE_OK)
+        code = show_calls(invocation, answer, answer);
+    cJSON_Delete(answer);
+    buffer_deinit(&path);
+    return code;
+}
+
+/* --- delete, repeat, drop --- */
+
+static int run_call_delete(struct invocation *invocation)
+{
+    const char *key = invocation->arguments.operands[1];
+    struct response response;
+    struct buffer path;
+    int code = calls_path(invocation, key, &path);
+    if (code == EXIT_CODE_OK)
+        code = rest_call(invocation, "", &(struct request){.method = "DELETE", .path = path.data}, &response);
+    buffer_deinit(&path);
+    if (code != EXIT_CODE_OK)
+        return code;
+    response_deinit(&response);
+    if (invocation->format == FORMAT_TABLE)
+        buffer_appendf(&invocation->out, "call %s deleted\n", key);
+    return EXIT_CODE_OK;
+}
+
+static void write_selection(const struct arguments *arguments, struct buffer *body)
+{
+    struct json_writer w = json_writer_on(body);
+    json_object_begin(&w);
+    write_flag(&w, arguments, "group");
+    if (arguments->operand_count > 1) {
+        json_key(&w, "keys");
+        json_array_begin(&w);
+        for (size_t i = 1; i < arguments->operand_count; i++)
+            json_string(&w, arguments->operands[i]);
+        json_array_end(&w);
+    }
+    json_object_end(&w);
+}
+
+static int run_call_settle(struct invocation *invocation)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const bool drops = arguments->command == &command_call_drop;
+    struct buffer path, body;
+    cJSON *answer = NULL;
+    if (arguments_switch(arguments, "all", false) ==
+        (arguments->operand_count > 1 || arguments_has(arguments, "group")))
+        return complain_usage("name the failed calls by keys or --group, or give --all");
+    buffer_init(&body, BODY_MAX);
+    write_selection(arguments, &body);
+    int code = calls_path(invocation, arguments->command->name, &path);
+    if (code == EXIT_CODE_OK)
+        code = post(invocation, "", &path, &body, &answer);
+    if (code == EXIT_CODE_OK && wants_document(invocation))
+        code = invocation_show(invocation, answer);
+    else if (code == EXIT_CODE_OK)
+        buffer_appendf(&invocation->out, "failed calls %s: %" PRId64 "\n", drops ? "dropped" : "repeated",
+                       member_int(answer, "count", 0));
+    cJSON_Delete(answer);
+    buffer_deinit(&path);
+    buffer_deinit(&body);
+    return code;
+}
+
+/* --- commands --- */
+
+static const struct flag add_flags[] = {
+    {"key", 0, FLAG_TEXT, "KEY", "name of the call; replaces a waiting call with this key (default: a new one)"},
+    {"at", 0, FLAG_TEXT, "TIME", "when it runs, such as \"tomorrow 09:00\" (default: now)"},
+    {"delay", 0, FLAG_DURATION, "DURATION", "run after this time"},
+    {"group", 0, FLAG_TEXT, "GROUP", "takes turns with other groups, such as a customer"},
+    {"param", 'p', FLAG_LIST, "NAME=VALUE", "a parameter of the job"},
+    {"file", 'f', FLAG_TEXT, "FILE", "many calls, one JSON object in each line; - is standard input"},
+    END_OF_FLAGS,
+};
+static const struct flag list_flags[] = {
+    {"status", 0, FLAG_TEXT, "STATUS", "waiting (default), running or failed"},
+    {"group", 0, FLAG_TEXT, "GROUP", "only the calls of this group"},
+    {"limit", 0, FLAG_NUMBER, "N", "show at most N calls (default 50)"},
+    END_OF_FLAGS,
+};
+static const struct flag settle_flags[] = {
+    {"group", 0, FLAG_TEXT, "GROUP", "the failed calls of this group"},
+    {"all", 0, FLAG_SWITCH, NULL, "all failed calls of the job"},
+    END_OF_FLAGS,
+};
+static const struct flag no_call_flags[] = {END_OF_FLAGS};
+
+#define CALL_COMMAND(word, names, least, most)                                                                         \
+    .group = "call", .name = (word), .operands = (names), .operands_min = (least), .operands_max = (most)
+
+const struct command command_call_add = {
+    CALL_COMMAND("add", "JOB", 1, 1),
+    .flags = add_flags,
+    .run = run_call_add,
+    .summary = "Run a job once, now or later",
+    .details = "A file is sent in parts. After an error, the parts before it stay.\n"
+               "\n"
+               "Examples:\n"
+               "  chronosctl call add remind --key trial-4711 --delay 72h -p user=4711\n"
+               "  chronosctl call add remind -f calls.jsonl\n",
+};
+const struct command command_call_list = {
+    CALL_COMMAND("list", "JOB", 1, 1),
+    .flags = list_flags,
+    .run = run_call_list,
+    .summary = "List the calls of a job",
+    .details = "Example:\n  chronosctl call list remind --status failed\n",
+};
+const struct command command_call_get = {
+    CALL_COMMAND("get", "JOB KEY", 2, 2),
+    .flags = no_call_flags,
+    .run = run_call_get,
+    .summary = "Show a call",
+    .details = "Example:\n  chronosctl call get remind trial-4711\n",
+};
+const struct command command_call_delete = {
+    CALL_COMMAND("delete", "JOB KEY", 2, 2),
+    .flags = no_call_flags,
+    .run = run_call_delete,
+    .summary = "Delete a waiting or failed call",
+    .details = "Example:\n  chronosctl call delete remind trial-4711\n",
+};
+const struct command command_call_repeat = {
+    CALL_COMMAND("repeat", "JOB [KEY...]", 1, 1 + CALLS_PER_REQUEST_MAX),
+    .flags = settle_flags,
+    .run = run_call_settle,
+    .summary = "Run failed calls again, with the same idempotency keys",
+    .details = "Example:\n  chronosctl call repeat remind --all\n",
+};
+const struct command command_call_drop = {
+    CALL_COMMAND("drop", "JOB [KEY...]", 1, 1 + CALLS_PER_REQUEST_MAX),
+    .flags = settle_flags,
+    .run = run_call_settle,
+    .summary = "Delete failed calls",
+    .details = "Example:\n  chronosctl call drop remind --group acme\n",
+};

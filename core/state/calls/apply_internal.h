@@ -1,0 +1,49 @@
+/* Calls in apply. Conventions: state/apply/apply_internal.h. */
+#ifndef CHRONOS_STATE_CALLS_APPLY_INTERNAL_H
+#define CHRONOS_STATE_CALLS_APPLY_INTERNAL_H
+
+#include "state/apply/rounds/rounds_internal.h"
+#include "state/calls/rows_internal.h"
+
+must_use enum status apply_calls(struct apply *a);
+must_use enum status apply_calls_take(struct apply *a);
+/* In the place of round_end_run. Changes `marks`; the caller saves it. */
+must_use enum status call_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
+                                  const struct run_end *end);
+
+/* --- state/apply/rounds/health.c --- */
+
+/* The job has so many failed calls now. `failure`: the run of the one that was added; NULL: there are fewer. */
+must_use enum status health_count_calls(struct apply *a, uint64_t serial, const struct job_marks *marks, int64_t failed,
+                                        const struct job_result *failure);
+
+/* --- queue.c: the waiting calls of one job --- */
+
+struct call_queue {
+    struct apply *a;
+    uint64_t serial;
+    struct call_counts counts;
+    int64_t group_max; /* running calls of a group */
+    bool has_new_turns;
+    struct buffer row; /* the newest loaded call borrows from it */
+};
+/* Call queue_close also after an error, with that status. It saves the counts if `status` is OK. */
+must_use enum status queue_open(struct apply *a, const struct job_spec *spec, struct call_queue *ret);
+must_use enum status queue_close(struct call_queue *q, enum status status);
+must_use enum status queue_seek(struct call_queue *q, struct calls_key *at, size_t front); /* fills q->row */
+must_use enum status queue_add(struct call_queue *q, const struct call *call);
+/* `at`: a key in CALLS_BY_KEY. NOT_FOUND: there is no such call. */
+must_use enum status queue_remove(struct call_queue *q, const struct calls_key *at, struct call *ret);
+/* Deletes the rows of a loaded call; the caller saves its group. */
+must_use enum status queue_delete_rows(struct call_queue *q, const struct call *call);
+
+must_use enum status group_load(struct call_queue *q, const char *name, struct call_group *ret); /* zeros: none */
+must_use enum status group_end_turn(struct call_queue *q, struct call_group *group);
+/* Gives the group the turn that its first call and its limits ask for, and saves it, or deletes it. */
+must_use enum status group_save(struct call_queue *q, const char *name, struct call_group *group);
+/* Only saves it, because nothing has changed that its turn depends on. */
+must_use enum status group_store(struct call_queue *q, const char *name, const struct call_group *group);
+/* Moves *ret to its first call, and fills q->row. NOT_FOUND: it has none. */
+must_use enum status group_first(struct call_queue *q, const char *name, struct calls_key *ret);
+
+#endif

@@ -1,0 +1,98 @@
+/* Calls (feature level 3): triggers for later, as small rows of the table `calls`. A call waits in the queue of its
+ * group, becomes a run, and is gone when that has succeeded. While it runs, only its run has it. A failed call stays.
+ *
+ * Apply chooses the calls that start. The leader only knows struct call_counts of each job, so that memory and start
+ * time do not depend on the number of calls or groups. Times are those of the wall clock. */
+#ifndef CHRONOS_STATE_CALLS_CALLS_H
+#define CHRONOS_STATE_CALLS_CALLS_H
+
+#include "base/json.h"
+#include "state/state.h"
+
+#define CALL_ID_PREFIX "call_"
+
+enum call_status { CALL_WAITING, CALL_RUNNING, CALL_FAILED, CALL_STATUS_COUNT };
+
+struct call {
+    struct id id; /* its idempotency key */
+    char key[CALL_KEY_MAX + 1];
+    char group[CALL_GROUP_MAX + 1]; /* "": the group of the calls that name none */
+    int64_t at_ms;
+    struct bytes params; /* values (state/rows/values.h); borrowed */
+    int64_t losses;      /* runs that were lost */
+    struct id execution; /* its newest run; zero: none. A call that has had a run is not changed by its key */
+    int64_t attempts;    /* of that run */
+    struct bytes error;  /* one text, or empty; borrowed */
+};
+
+/* A job without calls has no row. */
+struct call_counts {
+    int64_t of[CALL_STATUS_COUNT];
+    int64_t next_ms; /* when the next group has its turn; 0: no group waits for its time */
+    int64_t most;    /* max_concurrent of the job when the row was written */
+    int64_t tickets, turns;
+};
+must_use enum status call_counts_decode(struct bytes row, struct call_counts *ret, struct error *err);
+
+/* Why a job cannot run calls, as the name of its field; NULL: it can. Calls that it has already wait. */
+const char *calls_obstacle(const struct job_rules *rules, bool is_on_all_nodes);
+
+/* The member `call` of a run's JSON, if it is the run of a call. */
+void call_write_of_run(struct json_writer *w, const struct run_extras *extras);
+
+/* --- CALLS: a client's change. NOT_FOUND: the job is deleted --- */
+
+enum calls_action {
+    /* Adds all calls or none. Each replaces the call with its key that waits for its first run. A time in the past
+     * means now. Apply gives the ids. TOO_MANY: CALLS_PER_JOB_MAX. */
+    CALLS_PUT = 1,
+    /* Deletes waiting and failed calls with the key, at most CALLS_PER_REQUEST_MAX. STALE: there is none. */
+    CALLS_DELETE,
+    /* Failed calls, by key and id. An item is void (STALE) if there is no such call. */
+    CALLS_REPEAT,
+    CALLS_DROP,
+};
+/* At most CALLS_PER_REQUEST_MAX times calls_add, and for CALLS_DELETE once. */
+void calls_begin(struct buffer *out, enum calls_action action, uint64_t serial);
+void calls_add(struct buffer *out, const struct call *call); /* id, key, group, at_ms and params */
+void calls_end(struct buffer *out);
+
+/* --- CALLS_TAKE: the leader offers runs, and apply fills them with due calls; the others are not created. For a
+ * deleted job it deletes some rows instead. STALE: the job has another version, or cannot run calls. --- */
+
+enum { CALLS_TAKEN_MAX = 512 };
+struct calls_take {
+    uint64_t serial;
+    uint32_t job_version;
+    uint32_t node_count, slot_count;
+    struct placement_node nodes[COMMAND_NODES_MAX];
+    struct call_slot {
+        struct id execution;
+        uint8_t node;   /* index into nodes, or NODE_NONE */
+        uint8_t reason; /* why it has no node */
+    } slots[CALLS_TAKEN_MAX];
+};
+void calls_take_encode(const struct calls_take *take, struct buffer *out);
+
+/* --- reading, by the rules of state.h --- */
+
+/* The next job with calls after *serial, which may be deleted. NOT_FOUND: there is none. */
+must_use enum status state_next_call_counts(struct state_view *view, uint64_t *serial, struct buffer *ret_row,
+                                            struct error *err);
+
+/* Waiting calls come by group and time, running ones by their start, and failed ones by key. */
+enum { CALL_CURSOR_MAX = CALL_KEY_MAX + 1 + 16, CALLS_EXAMINED_MAX = 10000 };
+struct call_query {
+    uint64_t serial;
+    enum call_status status;
+    const char *key, *group; /* NULL: any */
+    uint8_t cursor[CALL_CURSOR_MAX];
+    size_t cursor_size; /* 0: from the start; afterwards: there are no more */
+};
+/* The call is borrowed. False: the list ends before this call, and the cursor names it. Must not use the view. */
+typedef bool (*call_visit)(void *arg, const struct call *call);
+/* Reads at most CALLS_EXAMINED_MAX rows, and moves the cursor. */
+must_use enum status state_list_calls(struct state_view *view, struct call_query *query, call_visit visit, void *arg,
+                                      struct error *err);
+
+#endif

@@ -1,0 +1,130 @@
+/* CALLS: a client adds, moves, deletes, repeats or drops calls. */
+#include "state/calls/apply_internal.h"
+
+static int64_t due_at(const struct apply *a, int64_t at_ms)
+{
+    const int64_t now_ms = a->wall_ms > TURN_AT_ONCE ? a->wall_ms : TURN_AT_ONCE;
+    return at_ms > now_ms ? at_ms : now_ms;
+}
+
+/* Unique, and ascending, so that calls with the same time start in the order in which they came. */
+static struct id new_id(const struct apply *a)
+{
+    struct id id;
+    store_be64(id.bytes, (uint64_t)a->now_ms << 16);
+    store_be64(id.bytes + 6, a->result->index);
+    id.bytes[14] = (uint8_t)(a->item_count >> 8);
+    id.bytes[15] = (uint8_t)a->item_count;
+    return id;
+}
+
+static enum status put_call(struct call_queue *q, struct call *call)
+{
+    const struct calls_key key = calls_key(CALLS_BY_KEY, q->serial, call->key);
+    struct call old;
+    enum status status = queue_remove(q, &key, &old);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    call->id = new_id(q->a);
+    call->at_ms = due_at(q->a, call->at_ms);
+    return queue_add(q, call);
+}
+
+static enum status drop_failed(struct call_queue *q, const struct calls_key *key)
+{
+    q->counts.of[CALL_FAILED]--;
+    return apply_delete(q->a, STATE_CALLS, CALLS_BYTES(*key));
+}
+
+/* NOT_FOUND: there is none. */
+static enum status delete_first(struct call_queue *q, const char *key)
+{
+    struct calls_key at = calls_key(CALLS_BY_KEY, q->serial, key);
+    struct call old;
+    enum status status = queue_seek(q, &at, at.size);
+    if (status != STATUS_NOT_FOUND)
+        return status ? status : queue_remove(q, &at, &old);
+    at = calls_key(CALLS_FAILED, q->serial, key);
+    status = queue_seek(q, &at, at.size);
+    return status ? status : drop_failed(q, &at);
+}
+
+static enum status delete_calls(struct call_queue *q, const char *key)
+{
+    enum status status = delete_first(q, key);
+    for (uint32_t count = 1; !status && count < CALLS_PER_REQUEST_MAX; count++)
+        if ((status = delete_first(q, key)) == STATUS_NOT_FOUND)
+            return STATUS_OK;
+    return status;
+}
+
+static enum status settle_failed(struct call_queue *q, const struct call *named, bool repeats)
+{
+    struct calls_key key = calls_key_by_key(CALLS_FAILED, q->serial, named);
+    struct call call;
+    enum status status = queue_seek(q, &key, key.size);
+    if (!status)
+        status = drop_failed(q, &key);
+    if (status || !repeats || (status = call_decode(CALLS_BYTES(key), buffer_bytes(&q->row), &call, q->a->err)))
+        return status;
+    call.at_ms = due_at(q->a, 0);
+    call.losses = 0;
+    return queue_add(q, &call);
+}
+
+static enum status change_calls(struct call_queue *q, enum calls_action action)
+{
+    struct apply *a = q->a;
+    const int64_t failed = q->counts.of[CALL_FAILED];
+    struct job_marks marks;
+    enum status status = STATUS_OK;
+    while (!status && a->body.at < a->body.end) {
+        struct call call;
+        take_call(&a->body, &call);
+        status = action == CALLS_PUT      ? put_call(q, &call)
+                 : action == CALLS_DELETE ? delete_calls(q, call.key)
+                                          : settle_failed(q, &call, action == CALLS_REPEAT);
+        a->item_count++;
+        if (status == STATUS_NOT_FOUND) {
+            apply_void_item(a, STATUS_STALE);
+            status = STATUS_OK;
+        }
+    }
+    if (status || failed == q->counts.of[CALL_FAILED] || (status = need_marks(a, q->serial, &marks)))
+        return status;
+    return health_count_calls(a, q->serial, &marks, q->counts.of[CALL_FAILED], NULL);
+}
+
+/* 0: they are damaged. */
+static uint32_t count_calls(struct reader body)
+{
+    uint32_t count = 0;
+    for (struct call call; !body.failed && body.at < body.end; count++)
+        take_call(&body, &call);
+    return body.failed || count > CALLS_PER_REQUEST_MAX ? 0 : count;
+}
+
+enum status apply_calls(struct apply *a)
+{
+    const enum calls_action action = (enum calls_action)take_u8(&a->body);
+    const uint64_t serial = take_u64(&a->body);
+    const uint32_t count = count_calls(a->body);
+    struct call_queue q;
+    struct job_spec spec;
+    if (count == 0 || action < CALLS_PUT || action > CALLS_DROP)
+        return apply_malformed(a);
+    enum status status = load_spec(a, serial, &spec);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
+    status = queue_open(a, &spec, &q);
+    if (!status && action == CALLS_PUT &&
+        q.counts.of[CALL_WAITING] + q.counts.of[CALL_FAILED] + count > CALLS_PER_JOB_MAX)
+        status = apply_refuse(a, STATUS_TOO_MANY);
+    else if (!status)
+        status = change_calls(&q, action);
+    if (status || (a->result->status != STATUS_OK && a->result->stale_count == a->item_count)) {
+        buffer_deinit(&q.row); /* a refused entry publishes no change */
+        return status;
+    }
+    return queue_close(&q, STATUS_OK);
+}

@@ -1,0 +1,154 @@
+/* CALLS_TAKE: due calls become runs. Groups take turns. */
+#include "state/calls/apply_internal.h"
+
+enum {
+    SLOT_SIZE = ID_SIZE + 2,
+    TURNS_MAX = 2 * CALLS_TAKEN_MAX, /* of one entry; a turn may start nothing */
+    PURGED_MAX = 4096,               /* rows that one entry deletes */
+    /* The leader comes a little late for each turn. A group makes up for this much, or it would not reach its rate. */
+    RATE_SLACK_US = 20000,
+};
+
+struct taking {
+    struct call_queue q;
+    struct job_spec spec;
+    struct job_marks marks;
+    struct placement_node nodes[COMMAND_NODES_MAX];
+    uint32_t node_count;
+    int64_t left; /* runs that it may create */
+};
+
+static enum status start_call(struct taking *t, const struct call *call)
+{
+    struct apply *a = t->q.a;
+    char names[sizeof call->key + sizeof call->group];
+    const char *end = stpcpy(names, call->key) + 1;
+    if (call->group[0] != '\0')
+        end = stpcpy(names + (end - names), call->group) + 1;
+    struct open_run run = {.execution = take_id(&a->body),
+                           .trigger = TRIGGER_CALL,
+                           .scheduled_ms = call->at_ms,
+                           .extras = {.no_dependents = 1,
+                                      .params = call->params,
+                                      .call = {names, (size_t)(end - names)},
+                                      .call_id = call->id,
+                                      .call_losses = call->losses}};
+    const uint8_t node = take_u8(&a->body);
+    run.reason = (enum reason)take_enum(&a->body, REASON_COUNT);
+    if (a->body.failed || (node != NODE_NONE && node >= t->node_count))
+        return apply_malformed(a);
+    t->left--;
+    t->q.counts.of[CALL_RUNNING]++;
+    return begin_run(a, &t->spec, &t->marks, &run, true, node != NODE_NONE ? &t->nodes[node] : NULL);
+}
+
+static void count_for_rate(const struct taking *t, struct call_group *group)
+{
+    const struct job_rules *rules = &t->spec.rules;
+    const int64_t now_us = t->q.a->wall_ms * 1000, rate = rules->calls_group_rate;
+    const int64_t from_us = now_us - group->ready_us <= RATE_SLACK_US ? group->ready_us : now_us;
+    group->ready_us = rate > 0 ? from_us + (rules->calls_group_period_ms * 1000 + rate - 1) / rate : 0;
+}
+
+/* NOT_FOUND: the group has no call that may start. */
+static enum status start_first(struct taking *t, const char *name, struct call_group *group)
+{
+    struct call_queue *q = &t->q;
+    struct calls_key key;
+    struct call call;
+    if (t->left <= 0 || group->running >= q->group_max || group->ready_us > q->a->wall_ms * 1000)
+        return STATUS_NOT_FOUND;
+    enum status status = group_first(q, name, &key);
+    if (!status)
+        status = call_decode(CALLS_BYTES(key), buffer_bytes(&q->row), &call, q->a->err);
+    if (status || call.at_ms > q->a->wall_ms)
+        return status ? status : STATUS_NOT_FOUND;
+    group->running++;
+    count_for_rate(t, group);
+    status = queue_delete_rows(q, &call);
+    return status ? status : start_call(t, &call);
+}
+
+/* The first turn from `from_ms` on, if it is due. */
+static enum status find_due(struct call_queue *q, int64_t from_ms, char ret_name[CALL_GROUP_MAX + 1])
+{
+    struct calls_key at = calls_key_of_turn(q->serial, from_ms, 0);
+    enum status status = queue_seek(q, &at, CALLS_FRONT_SIZE);
+    if (!status && (int64_t)load_be64(at.bytes + CALLS_FRONT_SIZE) > q->a->wall_ms)
+        return STATUS_NOT_FOUND;
+    return status ? status : call_turn_decode(buffer_bytes(&q->row), ret_name, q->a->err);
+}
+
+/* Groups whose time has just come alternate with those that were due already, so that neither kind waits for a million
+ * of the other. A group starts one call in its turn, unless no other group is due. NOT_FOUND: none is due. */
+static enum status take_turn(struct taking *t)
+{
+    struct call_queue *q = &t->q;
+    char name[CALL_GROUP_MAX + 1], other[CALL_GROUP_MAX + 1];
+    struct call_group group;
+    enum status status = q->counts.turns++ % 2 == 0 ? find_due(q, TURN_AT_ONCE + 1, name) : STATUS_NOT_FOUND;
+    if (status == STATUS_NOT_FOUND)
+        status = find_due(q, TURN_AT_ONCE, name);
+    if (status || (status = group_load(q, name, &group)) || (status = group_end_turn(q, &group)))
+        return status;
+    status = find_due(q, TURN_AT_ONCE, other);
+    const bool is_alone = status == STATUS_NOT_FOUND;
+    if (status && !is_alone)
+        return status;
+    do
+        status = start_first(t, name, &group);
+    while (!status && is_alone);
+    return status && status != STATUS_NOT_FOUND ? status : group_save(q, name, &group);
+}
+
+static enum status take_calls(struct taking *t)
+{
+    struct apply *a = t->q.a;
+    const uint32_t active = t->marks.active;
+    const int64_t room = t->q.counts.most - (active - t->marks.waiting),
+                  offered = (a->body.end - a->body.at) / SLOT_SIZE;
+    enum status status = STATUS_OK;
+    t->left = room < offered ? room : offered;
+    begin_runs_of_job(a);
+    for (uint32_t i = 0; !status && i < TURNS_MAX && (t->left > 0 || t->q.counts.of[CALL_WAITING] == 0); i++)
+        status = take_turn(t);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    return t->marks.active != active ? save_marks(a, t->spec.serial, &t->marks) : STATUS_OK;
+}
+
+/* The job is deleted. Its counts go last. */
+static enum status purge(struct apply *a, uint64_t serial)
+{
+    struct call_queue q;
+    uint64_t left = PURGED_MAX;
+    enum status status = queue_open(a, &(struct job_spec){.serial = serial}, &q);
+    for (enum calls_kind kind = CALLS_BY_KEY; !status && left > 0 && kind < CALLS_KIND_END; kind++) {
+        const struct calls_key from = calls_key(kind, serial, NULL), to = calls_key(kind, serial + 1, NULL);
+        uint64_t count = 0;
+        status = store_delete_range(&a->txn, a->state->tables[STATE_CALLS], CALLS_BYTES(from), CALLS_BYTES(to), left,
+                                    &count, a->err);
+        left -= count;
+    }
+    q.counts = (struct call_counts){.next_ms = left > 0 ? 0 : TURN_AT_ONCE};
+    return queue_close(&q, status);
+}
+
+enum status apply_calls_take(struct apply *a)
+{
+    const uint64_t serial = take_u64(&a->body);
+    const uint32_t version = take_u32(&a->body);
+    struct taking t;
+    enum status status = take_current_nodes(a, t.nodes, &t.node_count);
+    if (!status && (a->body.failed || (a->body.end - a->body.at) % SLOT_SIZE != 0))
+        return apply_malformed(a);
+    if (!status && (status = load_spec(a, serial, &t.spec)) == STATUS_NOT_FOUND)
+        return purge(a, serial);
+    if (status || (status = need_marks(a, serial, &t.marks)) != STATUS_OK)
+        return status;
+    if (t.spec.version != version || !t.spec.enabled ||
+        calls_obstacle(&t.spec.rules, t.spec.placement == PLACEMENT_ALL) != NULL)
+        return apply_refuse(a, STATUS_STALE);
+    status = queue_open(a, &t.spec, &t.q);
+    return queue_close(&t.q, status ? status : take_calls(&t));
+}

@@ -1,0 +1,186 @@
+# ctest: once
+"""Calls through the API and chronosctl; in a cluster, across the loss of its leader."""
+import json
+import threading
+import time
+import unittest
+
+from ctl import CtlCase
+from harness import Receiver, TestCase, instant, wait_for
+from members import Cluster, write
+
+CALL_KEY_MAX, CALL_GROUP_MAX, CALL_PARAMS_MAX, CALLS_PER_REQUEST_MAX = 128, 64, 16 * 1024, 1000
+CALLS = "/api/v1/jobs/remind/calls"
+USER = {"user": {"type": "number"}, "tone": {"default": "kind"}}
+
+
+def wait_for_level(node):
+    wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "the feature level")
+
+
+def keys_of(receiver):
+    return [headers["Idempotency-Key"] for _, _, headers, _ in receiver.received]
+
+
+class OneNode(CtlCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        wait_for_level(cls.node)
+
+    def remind(self, **job):
+        return self.node.create(name="remind", schedule="@manually", **(job or {"command": "true"}))
+
+    def add(self, *calls):
+        answer = self.node.post(CALLS, {"calls": calls})
+        self.assertEqual(answer.status, 202, answer)
+        return answer.json["keys"]
+
+    def counts(self):
+        return self.job("remind").get("call_counts")
+
+    def wait_counts(self, waiting=0, running=0, failed=0):
+        wanted = {"waiting": waiting, "running": running, "failed": failed} if waiting + running + failed else None
+        wait_for(lambda: self.counts() == wanted, f"the counts {wanted}")
+
+    def listed(self, query=""):
+        keys, cursor = [], ""
+        while cursor is not None:
+            page = self.node.get(f"{CALLS}?limit=2{query}" + (f"&cursor={cursor}" if cursor else "")).json
+            keys, cursor = keys + [call["key"] for call in page["calls"]], page["next_cursor"]
+        return keys
+
+    def test_a_call_is_moved_and_becomes_a_run(self):
+        self.remind(params=USER, command='echo "$CHRONOS_PARAM_USER $CHRONOS_PARAM_TONE $CHRONOS_IDEMPOTENCY_KEY"')
+        self.node.create(name="below", schedule="@manually", depends_on=["remind"], command="true")
+        self.addCleanup(self.node.delete, "/api/v1/jobs/remind")
+        self.out("call", "add", "remind", "--key", "a:b@c+d", "--delay", "72h", "--group", "acme", "-p", "user=1")
+        self.assertAlmostEqual(instant(self.node.get(f"{CALLS}/a:b@c+d").json["at"]), time.time() + 72 * 3600, delta=600)
+        self.assertIn('{"user":1}', self.out("call", "get", "remind", "a:b@c+d"))
+        self.assertEqual((self.counts()["waiting"], self.node.metric("chronos_calls_waiting")), (1, 1))
+        self.add({"key": "a:b@c+d", "delay": "50ms", "params": {"user": 4711}})
+        self.wait_counts()
+        [run] = self.node.executions("remind")
+        self.assertEqual((run["trigger"], run["call"]), ("call", {"key": "a:b@c+d", "group": None}))
+        self.assertRegex(run["output"], r"^4711 kind call_\w{26}\n$")
+        self.assertGreaterEqual(run["started_at"], run["scheduled_time"])
+        self.assertEqual(self.node.executions("below"), [])
+        self.problem(self.node.get(f"{CALLS}/a:b@c+d"), 404, "not_found")
+
+    def test_a_request_is_checked_as_a_whole(self):
+        self.remind(params={"text": {"default": ""}}, command="true")
+        for field, call in (("/key", {"key": "k" * (CALL_KEY_MAX + 1)}), ("/key", {"key": "a/b"}), ("/key", {"key": 1}),
+                            ("/group", {"group": "g" * (CALL_GROUP_MAX + 1)}), ("/at", {"at": "9999-01-01T00:00:00Z"}),
+                            ("/delay", {"delay": 5}), ("/delay", {"delay": "1h", "at": "2030-01-01T00:00:00Z"}),
+                            ("/when", {"when": 1}), ("/params/other", {"params": {"other": 1}}),
+                            ("/params", {"params": {"text": "x" * CALL_PARAMS_MAX}})):
+            answer = self.node.post(CALLS, {"calls": [{"delay": "1h"}, call]})
+            self.assertEqual([error["field"] for error in answer.json["errors"]], ["/calls/1" + field], answer)
+        self.assertIn("1 to 1000", self.node.post(CALLS, {"calls": [{}] * (CALLS_PER_REQUEST_MAX + 1)}).json["detail"])
+        self.assertIsNone(self.counts())
+        longest = {"key": "k" * CALL_KEY_MAX, "group": "g" * CALL_GROUP_MAX, "delay": "1h", "params": {"text": "x" * (CALL_PARAMS_MAX - 7)}}
+        self.assertEqual(len(set(self.add(longest, *[{"delay": "1h"}] * (CALLS_PER_REQUEST_MAX - 1)))), CALLS_PER_REQUEST_MAX)
+        self.node.create(name="all", schedule="@manually", command="true", placement={"all": True})
+        self.problem(self.node.post("/api/v1/jobs/all/calls", {}), 409, "conflict", contains="placement.all")
+
+    def test_a_repeated_request_adds_nothing(self):
+        self.remind()
+        first, second = (self.node.post(CALLS, {"delay": "1h"}, headers={"Idempotency-Key": "once"}) for _ in range(2))
+        self.assertEqual((second.status, second.json, self.counts()["waiting"]), (202, first.json, 1))
+
+    def test_lists_and_keys_that_look_like_paths(self):
+        self.remind()
+        lines = [{"key": key, "group": group, "delay": delay} for key, group, delay in
+                 (("drop", "b", "1h"), ("repeat", "a", "3h"), ("x", "a", "2h"), ("y", "ab", "1h"), ("z", None, "9h"))]
+        self.assertEqual(self.out("call", "add", "remind", "-f", "-", stdin="\n".join(map(json.dumps, lines))), "calls added: 5\n")
+        self.assertEqual((self.listed(), self.listed("&group=a")), (["z", "x", "repeat", "y", "drop"], ["x", "repeat"]))
+        self.assertEqual(self.node.get(f"{CALLS}/repeat").json["group"], "a")
+        self.out("call", "delete", "remind", "drop")
+        self.problem(self.node.delete(f"{CALLS}/drop"), 404, "not_found")
+        self.assertEqual(self.out("call", "list", "remind", "-o", "name").split(), ["z", "x", "repeat", "y"])
+
+    def test_failed_calls_stay_and_send_one_message(self):
+        is_broken = True
+        with Receiver(lambda path, nth: (400 if is_broken else 200, {}, b"")) as target, Receiver() as chat:
+            self.assertLess(self.node.put("/api/v1/notifiers/chat", {"on": ["failed", "recovered"], "webhook": chat.url, "group_wait": "0s"}).status, 300)
+            self.addCleanup(self.node.delete, "/api/v1/notifiers/chat")
+            self.remind(webhook=target.url, retry_policy={"max_attempts": 1})
+            self.add(*({"key": f"k{i}", "group": "ab"[i % 2]} for i in range(6)))
+            self.wait_counts(failed=6)
+            health = self.job("remind")["health"]
+            self.assertEqual(health["state"], "failing")
+            self.assertIn("failed calls: 6", health["reason"])
+            self.assertEqual(self.listed("&status=failed&group=b"), ["k1", "k3", "k5"])
+            again = [self.node.get(f"{CALLS}/k{i}").json["idempotency_key"] for i in (0, 2, 4)]
+            self.assertLess(set(again), set(keys_of(target)))
+            wait_for(lambda: chat.received, "the message")
+            is_broken = False
+            self.assertEqual(self.out("call", "repeat", "remind", "--group", "a"), "failed calls repeated: 3\n")
+            self.wait_counts(failed=3)
+            self.assertEqual(sorted(keys_of(target)[6:]), again)
+            self.assertEqual(self.node.post(f"{CALLS}/drop", {"keys": ["k5", "none", "k1"]}).json, {"count": 2})
+            self.assertEqual(self.job("remind")["health"]["state"], "failing")
+            self.assertEqual(self.out("call", "drop", "remind", "--all"), "failed calls dropped: 1\n")
+            self.assertEqual(self.job("remind")["health"]["state"], "ok")
+            wait_for(lambda: b"recovered" in chat.received[-1][3], "the recovery")
+            self.assertEqual(len(chat.received), 2)
+
+    def test_limits_of_the_job_and_of_a_group(self):
+        answers = threading.Event()
+        with Receiver(lambda path, nth: (200 if answers.wait(120) else 500, {}, b"")) as target:
+            self.addCleanup(answers.set)
+            self.remind(webhook=target.url, max_concurrent=3, calls={"group_max_concurrent": 2})
+            self.add(*({"key": f"a{i}", "group": "a"} for i in range(4)))
+            self.wait_counts(waiting=2, running=2)
+            self.add(*({"key": f"b{i}", "group": "b"} for i in range(3)))
+            self.wait_counts(waiting=4, running=3)
+            self.assertEqual(self.listed("&status=running"), ["a0", "a1", "b0"])
+            self.problem(self.node.delete(f"{CALLS}/a0"), 409, "conflict", contains="cancel the run")
+            self.node.patch("/api/v1/jobs/remind", {"max_concurrent": 10})
+            self.wait_counts(waiting=3, running=4)
+            answers.set()
+            self.wait_counts()
+            self.assertEqual([run["status"] for run in self.node.executions("remind")], ["success"] * 7)
+
+    def test_the_rate_of_a_group(self):
+        self.remind(command="true", calls={"group_rate": "20/s"})
+        self.add(*[{}] * 5)
+        self.wait_counts()
+        runs = self.node.executions("remind")
+        self.assertGreaterEqual(instant(runs[0]["started_at"]) - instant(runs[-1]["scheduled_time"]), 0.199)
+
+    def test_calls_wait_while_the_job_is_disabled_or_paused(self):
+        self.remind()
+        self.node.create(name="other", schedule="@manually", command="true")
+
+        def holds():
+            self.add({})
+            self.node.post("/api/v1/jobs/other/calls", {})
+            wait_for(lambda: "call_counts" not in self.job("other"), "a later call of another job")
+            self.assertEqual(self.counts(), {"waiting": 1, "running": 0, "failed": 0})
+        self.node.post("/api/v1/jobs/remind/disable")
+        holds()
+        self.node.post("/api/v1/jobs/remind/enable")
+        self.wait_counts()
+        pause = self.node.post("/api/v1/pauses", {"jobs": ["remind"]}).json
+        holds()
+        self.node.delete(f"/api/v1/pauses/{pause['id']}")
+        self.wait_counts()
+
+
+class ThreeNodes(TestCase):
+    def test_calls_outlive_their_leader(self):
+        with Cluster() as cluster, Receiver() as target:
+            leader, follower = cluster.leader(), cluster.followers()[0]
+            wait_for_level(follower)
+            write(follower, name="remind", schedule="@manually", webhook=target.url, enabled=False)
+            self.assertEqual(follower.post(CALLS, {"calls": [{"group": f"g{i % 3}"} for i in range(30)]}).status, 202)
+            self.assertEqual(follower.post(f"{CALLS}/repeat").json, {"count": 0})
+            self.assertEqual(leader.stop(), 0)
+            wait_for(lambda: follower.post("/api/v1/jobs/remind/enable").status == 200, "a new leader")
+            wait_for(lambda: "call_counts" not in follower.get("/api/v1/jobs/remind").json, "all calls")
+            self.assertEqual(len(set(keys_of(target))), 30)
+
+
+if __name__ == "__main__":
+    unittest.main()
