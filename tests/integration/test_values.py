@@ -98,7 +98,7 @@ class ValuesTest(TestCase):
             self.problem(answer, 422, "INVALID", field="/config/" + field)
 
     def test_references_are_text_until_a_job_above_declares_a_value(self):
-        first = self.node.create(name="late", schedule="@manually", command=":")
+        first = self.steps.create("shell", {"command": ":"}, name="late")
         self.steps.below(first, "shell", {"command": 'echo "$A"', "env": {"A": "${output:late.a}"}}, name="late-env")
         self.steps.below(first, "shell", {"command": "echo '${param:x}'"}, name="late-command")
         runs = self.steps.round(first, "late-env", "late-command")
@@ -146,6 +146,16 @@ class ValuesTest(TestCase):
         for run in self.steps.round(first, "lacks-false", "lacks-true"):
             self.assertIn(f"no output {first['name']}.a", self.failure(run))
 
+    def test_the_limit_of_all_values_of_a_run(self):
+        write, chain = {"command": 'printf a=%016000d 0 >"$CHRONOS_OUTPUTS"'}, []
+        for _ in range(33):
+            chain.append(self.steps.below(chain[-1], "shell", write, outputs=["a"]) if chain else self.steps.create("shell", write, outputs=["a"]))
+        users = [self.steps.below(chain[-1], "shell", {"command": "wc -c", "stdin": "".join(f"${{output:{job['name']}.a}}" for job in jobs)})
+                 for jobs in (chain[1:], chain)]
+        fits, too_large = self.steps.round(chain[0], *(job["name"] for job in users))
+        self.assertEqual(fits["output"], "512000\n")
+        self.assertIn("larger than 512 KiB", self.failure(too_large))
+
     def test_an_inherited_value_must_fit_the_own_declaration(self):
         first = self.steps.create("shell", {"command": ":"}, {"region": "mars"})
         below = self.steps.below(first, "shell", {"command": ":"}, params={"region": {"choices": ["eu"], "default": "eu"}})
@@ -178,7 +188,7 @@ class ValuesTest(TestCase):
 
     def test_an_autonomous_job_has_its_defaults(self):
         job = self.steps.create("shell", {"command": 'printf %s "$A"; exit 3', "env": {"A": "${param:text}"}}, params={"text": {"default": NASTY}},
-                                skip_exit_codes=[3], schedule="@every 1s", placement={"hosts": ["web-1"], "autonomous": True})
+                                skip_exit_codes=[3], schedule="@every 1s", placement={"hosts": ["web-1"]}, autonomous=True)
         self.addCleanup(self.node.delete, f"/api/v1/jobs/{job['id']}")
         run = self.steps.ended(job["name"], lambda run: run["status"] != "skipped")
         self.assertEqual((run["status"], run["reason"], run["output"]), ("success", "skips_rest", NASTY))
