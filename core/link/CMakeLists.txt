@@ -1,1 +1,1 @@
-chronos_module(link USES chronos_base chronos_sdk chronos_transport PkgConfig::SSL PkgConfig::CRYPTO)
+chronos_module(link USES chronos_base chronos_state chronos_sdk chronos_transport PkgConfig::SSL PkgConfig::CRYPTO)
