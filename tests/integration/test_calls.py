@@ -5,8 +5,10 @@ import threading
 import time
 import unittest
 
+from agents import LISTENS
 from ctl import CtlCase
-from harness import Receiver, TestCase, instant, wait_for
+from fleet import Fleet
+from harness import Node, Receiver, TestCase, instant, wait_for
 from members import Cluster, write
 
 CALL_KEY_MAX, CALL_GROUP_MAX, CALL_PARAMS_MAX, CALLS_PER_REQUEST_MAX = 128, 64, 16 * 1024, 1000
@@ -53,7 +55,6 @@ class OneNode(CtlCase):
     def test_a_call_is_moved_and_becomes_a_run(self):
         self.remind(params=USER, command='echo "$CHRONOS_PARAM_USER $CHRONOS_PARAM_TONE $CHRONOS_IDEMPOTENCY_KEY"')
         self.node.create(name="below", schedule="@manually", depends_on=["remind"], command="true")
-        self.addCleanup(self.node.delete, "/api/v1/jobs/remind")
         self.out("call", "add", "remind", "--key", "a:b@c+d", "--delay", "72h", "--group", "acme", "-p", "user=1")
         self.assertAlmostEqual(instant(self.node.get(f"{CALLS}/a:b@c+d").json["at"]), time.time() + 72 * 3600, delta=600)
         self.assertIn('{"user":1}', self.out("call", "get", "remind", "a:b@c+d"))
@@ -65,7 +66,8 @@ class OneNode(CtlCase):
         self.assertRegex(run["output"], r"^4711 kind call_\w{26}\n$")
         self.assertGreaterEqual(run["started_at"], run["scheduled_time"])
         self.assertEqual(self.node.executions("below"), [])
-        self.problem(self.node.get(f"{CALLS}/a:b@c+d"), 404, "not_found")
+        self.node.delete("/api/v1/jobs/below")
+        self.problem(self.node.get(f"{CALLS}/a:b@c+d"), 404, "NOT_FOUND")
 
     def test_a_request_is_checked_as_a_whole(self):
         self.remind(params={"text": {"default": ""}}, command="true")
@@ -81,7 +83,7 @@ class OneNode(CtlCase):
         longest = {"key": "k" * CALL_KEY_MAX, "group": "g" * CALL_GROUP_MAX, "delay": "1h", "params": {"text": "x" * (CALL_PARAMS_MAX - 7)}}
         self.assertEqual(len(set(self.add(longest, *[{"delay": "1h"}] * (CALLS_PER_REQUEST_MAX - 1)))), CALLS_PER_REQUEST_MAX)
         self.node.create(name="all", schedule="@manually", command="true", placement={"all": True})
-        self.problem(self.node.post("/api/v1/jobs/all/calls", {}), 409, "conflict", contains="placement.all")
+        self.problem(self.node.post("/api/v1/jobs/all/calls", {}), 409, "CONFLICT", contains="placement.all")
 
     def test_a_repeated_request_adds_nothing(self):
         self.remind()
@@ -96,7 +98,7 @@ class OneNode(CtlCase):
         self.assertEqual((self.listed(), self.listed("&group=a")), (["z", "x", "repeat", "y", "drop"], ["x", "repeat"]))
         self.assertEqual(self.node.get(f"{CALLS}/repeat").json["group"], "a")
         self.out("call", "delete", "remind", "drop")
-        self.problem(self.node.delete(f"{CALLS}/drop"), 404, "not_found")
+        self.problem(self.node.delete(f"{CALLS}/drop"), 404, "NOT_FOUND")
         self.assertEqual(self.out("call", "list", "remind", "-o", "name").split(), ["z", "x", "repeat", "y"])
 
     def test_failed_calls_stay_and_send_one_message(self):
@@ -135,7 +137,7 @@ class OneNode(CtlCase):
             self.add(*({"key": f"b{i}", "group": "b"} for i in range(3)))
             self.wait_counts(waiting=4, running=3)
             self.assertEqual(self.listed("&status=running"), ["a0", "a1", "b0"])
-            self.problem(self.node.delete(f"{CALLS}/a0"), 409, "conflict", contains="cancel the run")
+            self.problem(self.node.delete(f"{CALLS}/a0"), 409, "CONFLICT", contains="cancel the run")
             self.node.patch("/api/v1/jobs/remind", {"max_concurrent": 10})
             self.wait_counts(waiting=3, running=4)
             answers.set()
@@ -166,6 +168,18 @@ class OneNode(CtlCase):
         holds()
         self.node.delete(f"/api/v1/pauses/{pause['id']}")
         self.wait_counts()
+
+
+class OnAHost(TestCase):
+    def test_calls_run_side_by_side_with_their_keys(self):
+        with Node(config=LISTENS) as node, Fleet(node) as fleet:
+            fleet.add("web-1")
+            node.create(name="remind", schedule="@manually", command="echo $CHRONOS_IDEMPOTENCY_KEY", placement={"hosts": ["web-1"]}, enabled=False)
+            node.post(CALLS, {"calls": [{}] * 3})
+            keys = [call["idempotency_key"] for call in node.get(CALLS).json["calls"]]
+            node.post("/api/v1/jobs/remind/enable")
+            wait_for(lambda: "call_counts" not in node.get("/api/v1/jobs/remind").json, "all calls")
+            self.assertEqual(sorted((run["status"], run["output"].strip()) for run in node.executions("remind")), [("success", key) for key in keys])
 
 
 class ThreeNodes(TestCase):

@@ -13,7 +13,7 @@ from harness import DEADLINE_S, LocalServer, Node
 from members import Cluster
 
 RUNTIME = {"id", "version", "created_at", "updated_at", "updated_by", "next_run", "last_run", "last_status", "running", "held",
-           "disabled_reason", "quarantined", "ping_url", "health", "join", "open_runs"}
+           "disabled_reason", "quarantined", "ping_url", "health", "join", "open_runs", "call_counts"}
 MASK = "********"
 SCHEDULES = ["*/5 * * * *", "15 */2 9-17 * * MON-FRI", "0 0 L * *", "0 12 15W * *", "0 9 * * 1#2", "@hourly", "@daily", "@every 90s",
              "@at 2099-01-01T00:00:00Z", "@manually", ["@daily", "0 9 * * 1-5"], ["@every 1h30m", "@at 2099-06-01T12:00:00Z"]]

@@ -16,7 +16,7 @@
 
 enum { SHOWN_DEFAULT = 50, BATCH_BYTES = 48 * 1024, BODY_MAX = 1 << 20 };
 
-#define refuse(...) (complain("", __VA_ARGS__), EXIT_CODE_REFUSED)
+#define refuse(...) (complain(NULL, __VA_ARGS__), EXIT_CODE_REFUSED)
 
 /* Writes the path of the job's calls, with `tail` as a further segment if it is not NULL. Deinitialise it in any case.
  */
@@ -24,7 +24,7 @@ static int calls_path(struct invocation *invocation, const char *tail, struct bu
 {
     char reference[REFERENCE_SIZE] = "";
     const int code = resolve_job(invocation, invocation->arguments.operands[0], reference);
-    api_path(ret, "jobs", reference, tail != NULL ? "/calls/" : "/calls");
+    api_path(ret, "jobs", reference, "/calls");
     if (tail != NULL)
         path_append(ret, tail);
     return code;
@@ -39,7 +39,7 @@ static int post(struct invocation *invocation, const char *prefix, const struct 
                 cJSON **ret)
 {
     if (body->failed)
-        return refuse("%sthe request is too large", prefix);
+        return refuse("the request is too large");
     return rest_json(invocation, prefix, &(struct request){.method = "POST", .path = path->data, .body = body->data},
                      ret, NULL);
 }
@@ -100,7 +100,7 @@ static int add_one(struct invocation *invocation, const struct buffer *path, str
     if (code != EXIT_CODE_OK || (code = write_params(arguments, &w)) != EXIT_CODE_OK)
         return code;
     json_object_end(&w);
-    code = post(invocation, "", path, body, &answer);
+    code = post(invocation, NULL, path, body, &answer);
     const char *key = cJSON_GetStringValue(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "keys"), 0));
     if (code == EXIT_CODE_OK && wants_document(invocation))
         code = invocation_show(invocation, answer);
@@ -123,8 +123,8 @@ static int send_batch(struct invocation *invocation, struct batches *b)
     if (b->count == 0)
         return EXIT_CODE_OK;
     buffer_append_string(b->body, "]}");
-    (void)snprintf(prefix, sizeof prefix, "after %" PRId64 " calls that were added: ", b->added);
-    const int code = post(invocation, b->added > 0 ? prefix : "", b->path, b->body, &answer);
+    (void)snprintf(prefix, sizeof prefix, "after %" PRId64 " calls that were added", b->added);
+    const int code = post(invocation, b->added > 0 ? prefix : NULL, b->path, b->body, &answer);
     cJSON_Delete(answer);
     buffer_clear(b->body);
     b->added += b->count;
@@ -256,7 +256,7 @@ static int run_call_get(struct invocation *invocation)
     cJSON *answer = NULL;
     int code = calls_path(invocation, invocation->arguments.operands[1], &path);
     if (code == EXIT_CODE_OK)
-        code = rest_json(invocation, "", &(struct request){.method = "GET", .path = path.data}, &answer, NULL);
+        code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &answer, NULL);
     if (code == EXIT_CODE_OK)
         code = show_calls(invocation, answer, answer);
     cJSON_Delete(answer);
@@ -273,7 +273,7 @@ static int run_call_delete(struct invocation *invocation)
     struct buffer path;
     int code = calls_path(invocation, key, &path);
     if (code == EXIT_CODE_OK)
-        code = rest_call(invocation, "", &(struct request){.method = "DELETE", .path = path.data}, &response);
+        code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
@@ -311,7 +311,7 @@ static int run_call_settle(struct invocation *invocation)
     write_selection(arguments, &body);
     int code = calls_path(invocation, arguments->command->name, &path);
     if (code == EXIT_CODE_OK)
-        code = post(invocation, "", &path, &body, &answer);
+        code = post(invocation, NULL, &path, &body, &answer);
     if (code == EXIT_CODE_OK && wants_document(invocation))
         code = invocation_show(invocation, answer);
     else if (code == EXIT_CODE_OK)

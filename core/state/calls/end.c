@@ -56,34 +56,47 @@ static enum status settle_call(struct call_queue *q, const struct job_spec *spec
     return fate == FATE_WAITS ? queue_add(q, &call) : keep_failed(q, &call, marks, &result);
 }
 
-/* The last result of a job with a schedule or with parents is that of those runs. */
-static void note_last_result(const struct job_spec *spec, const struct open_run *run, struct job_marks *marks,
-                             const struct run_end *end)
+/* The last result of a job with a schedule or with parents is that of those runs. In other jobs, a call that succeeds
+ * heals the failure of a triggered run, as the next trigger would. */
+static enum status count_for_job(struct apply *a, const struct job_spec *spec, const struct open_run *run,
+                                 struct job_marks *marks, const struct run_end *end, bool has_failed_calls)
 {
-    if (end->status == RUN_SUCCESS && end->completed_ms > marks->success_ms)
+    const bool is_last = !spec_has_schedule(spec) && spec->rules.depends_count == 0 && end->status != RUN_SKIPPED;
+    const struct job_result result = {.end.status = end->status,
+                                      .flags = STEP_IS_TRIGGERED,
+                                      .scheduled_ms = id_time_ms(&run->execution),
+                                      .completed_ms = end->completed_ms,
+                                      .attempts = run->attempt,
+                                      .execution = run->execution,
+                                      .error = "",
+                                      .nodes = ""};
+    if (is_last && end->status == RUN_SUCCESS && (!has_failed_calls || marks->failures > 0))
+        return count_job_result(a, run->serial, marks, &result);
+    if (is_last && result.scheduled_ms >= marks->last_run_ms) {
+        marks->last_run_ms = result.scheduled_ms;
+        marks->last_status = end->status;
+        marks->flags |= MARKS_LAST_IS_TRIGGERED;
+    }
+    if (end->status != RUN_SUCCESS)
+        return STATUS_OK;
+    if (end->completed_ms > marks->success_ms)
         marks->success_ms = end->completed_ms;
-    if (spec_has_schedule(spec) || spec->rules.depends_count > 0 || end->status == RUN_SKIPPED ||
-        run->scheduled_ms < marks->last_run_ms)
-        return;
-    marks->last_run_ms = run->scheduled_ms;
-    marks->last_status = end->status;
-    marks->flags |= MARKS_LAST_IS_TRIGGERED;
+    return spec->rules.max_silence_ms > 0
+               ? count_result(a, run->serial, marks, RUN_SUCCESS, result.scheduled_ms, &result.execution)
+               : STATUS_OK;
 }
 
 enum status call_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
                          const struct run_end *end)
 {
     struct call_queue q;
-    struct job_spec spec; /* only its numbers are used */
+    struct job_spec spec;
     enum status status = release_holdings(a, run, end);
     if (!status && run->extras.is_warned == WARNED_AS_SLOW)
         status = health_set_slow(a, run, false);
-    if (status || marks->deleted || (status = glance_spec(a, run->serial, &spec)) != STATUS_OK)
+    if (status || marks->deleted || (status = peek_spec(a, run->serial, &spec)) != STATUS_OK)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    note_last_result(&spec, run, marks, end);
     status = queue_open(a, &spec, &q);
     status = queue_close(&q, status ? status : settle_call(&q, &spec, run, marks, end));
-    if (status || end->status != RUN_SUCCESS || spec.rules.max_silence_ms == 0)
-        return status;
-    return count_result(a, run->serial, marks, RUN_SUCCESS, run->scheduled_ms, &run->execution);
+    return status ? status : count_for_job(a, &spec, run, marks, end, q.counts.of[CALL_FAILED] > 0);
 }

@@ -204,9 +204,9 @@ static void mirror_change(struct mirror *mirror, const struct state_change *chan
     case CHANGE_HOST: /* without a row it is removed */
         assert_int_not_equal(change->host, 0);
         return;
-    case CHANGE_ALERT:
     case CHANGE_CALLS: /* its row may be empty */
         return;
+    case CHANGE_ALERT:
     case CHANGE_TALLY:
     case CHANGE_RESOURCE:
     case CHANGE_EVENT:

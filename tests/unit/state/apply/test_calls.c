@@ -24,6 +24,7 @@ static void begin(struct world *w, void **state, struct job_rules rules, uint32_
     fixture_raise_to_rounds(w->f);
     w->node = node_up(w->f, "node-1", 11);
     w->spec.rules = rules;
+    w->spec.schedules[0] = "@manually";
     w->spec.max_concurrent = max_concurrent;
     w->spec.retry.max_attempts = 1;
     w->spec.on_node_loss = NODE_LOSS_RETRY;
@@ -229,6 +230,20 @@ static void a_lost_call_returns_until_it_has_failed(void **state)
     assert_int_equal(count_rows(w.f, STATE_CALLS), 0);
 }
 
+static void a_call_heals_the_failure_of_a_trigger(void **state)
+{
+    struct world w;
+    struct id run;
+    begin(&w, state, (struct job_rules){0}, 10);
+    assert_int_equal(trigger(w.f, &w.job, true, &w.node, &run).status, STATUS_OK);
+    end(&w, run, RUN_FAILED);
+    assert_int_equal(health_of(&w).troubles, TROUBLE_FAILED);
+    put_many(&w, "a", 1, "", 0);
+    (void)take(&w, 1);
+    end(&w, w.take.slots[0].execution, RUN_SUCCESS);
+    assert_int_equal(health_of(&w).troubles, 0);
+}
+
 static void a_restore_puts_running_calls_back(void **state)
 {
     struct world w;
@@ -348,10 +363,15 @@ static void random_histories_keep_the_rules(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_key_moves_a_waiting_call_and_no_other), TEST(groups_take_turns_within_their_limits),
-        TEST(a_new_call_passes_a_crowd_of_groups),     TEST(the_rate_outlives_the_last_call),
-        TEST(a_lost_call_returns_until_it_has_failed), TEST(a_restore_puts_running_calls_back),
-        TEST(the_calls_of_a_deleted_job_go_in_steps),  TEST(a_job_has_a_limit_of_calls),
+        TEST(a_key_moves_a_waiting_call_and_no_other),
+        TEST(groups_take_turns_within_their_limits),
+        TEST(a_new_call_passes_a_crowd_of_groups),
+        TEST(the_rate_outlives_the_last_call),
+        TEST(a_lost_call_returns_until_it_has_failed),
+        TEST(a_call_heals_the_failure_of_a_trigger),
+        TEST(a_restore_puts_running_calls_back),
+        TEST(the_calls_of_a_deleted_job_go_in_steps),
+        TEST(a_job_has_a_limit_of_calls),
         TEST(random_histories_keep_the_rules),
     };
     return RUN_ON_BACKENDS("calls", tests);

@@ -6,8 +6,26 @@
 #include "base/codec.h"
 #include "state/hosts/read.h"
 #include "state/inventory/inventory.h"
+#include "state/inventory/keys_internal.h"
 
 enum { ENTRY_SIZE = 200 };
+static bool count_row(void *arg, struct bytes key, struct bytes row)
+{
+    (void)row;
+    *(uint32_t *)arg += is_inventory_key(key);
+    return true;
+}
+
+static uint32_t count_inventory_rows(struct fixture *f)
+{
+    struct state_view view;
+    uint32_t count = 0;
+    OK(state_view_begin(f->state, &view, &failure));
+    OK(state_walk_table(&view, STATE_INVENTORY, (struct bytes){NULL, 0}, false, count_row, &count, &failure));
+    state_view_end(&view);
+    return count;
+}
+
 static const struct bytes no_notes = {NULL, 0};
 static char filler[INVENTORY_ITEM_BYTES_MAX];
 
@@ -139,7 +157,7 @@ static void equal_entries_are_stored_once_and_changes_cost_little(void **state)
     assert_entries(f, 30, 30);
     store(f, 2, 0, 0, 0);
     assert_int_equal(head_of(f, 2).bytes, 0);
-    assert_int_equal(count_rows(f, STATE_INVENTORY), 2);
+    assert_int_equal(count_inventory_rows(f), 2);
 }
 
 static void places_keep_their_order_and_notes_are_replaced(void **state)
@@ -158,9 +176,9 @@ static void places_keep_their_order_and_notes_are_replaced(void **state)
     OK(state_get_inventory_notes(&view, 1, &found, &failure));
     assert_memory_equal(found.data, "note", 4);
     state_view_end(&view);
-    const uint32_t rows = count_rows(f, STATE_INVENTORY);
+    const uint32_t rows = count_inventory_rows(f);
     complete(f, upload_of(1, 2, items, 2, no_notes));
-    assert_int_equal(count_rows(f, STATE_INVENTORY), rows - 1);
+    assert_int_equal(count_inventory_rows(f), rows - 1);
     assert_int_equal(head_of(f, 1).bytes, 2 * (ENTRY_SIZE + 8));
     free(items);
 }
@@ -227,7 +245,7 @@ static void a_full_host_comes_and_goes_in_steps(void **state)
     assert_entries(f, 3, 3);
     remove_host(f, 1);
     take_steps(f);
-    assert_int_equal(count_rows(f, STATE_INVENTORY), 0);
+    assert_int_equal(count_inventory_rows(f), 0);
 }
 
 static void a_host_cannot_store_more_than_its_bytes(void **state)
