@@ -632,6 +632,7 @@ static void parse(struct parsing *p)
         bounds_warn_of_last_day(p->schedule, after_last_day_ms, p->job);
         warn_of_crowd(p);
         warn_of_spread(p);
+        references_warn_of_required(p->defaults, p->input, p->job);
         config_warn_sandbox(job_has_hosts(p->input) ? NULL : p->defaults->runner, p->config, p->job);
     }
     if (p->fields.errors->count == 0 && !p->no_memory && !is_elsewhere)

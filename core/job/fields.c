@@ -188,7 +188,7 @@ const struct job_field job_fields[] = {
      .help = "With one of these exit codes the run succeeds, and the jobs after it are skipped as planned."},
     {.name = "approval", OWN("`true` or map"), .level = 3,
      FLAG("approval", NULL, "each run waits until a person approves it; =false ends that"),
-     .help = "Each run waits until a person approves it."},
+     .help = "Each run waits until a person [approves](approval.md) it."},
     {.name = "calls", OWN("map"), .level = 3,
      .help = "Limits for each group of calls."},
     {.name = "changing", OWN("list of names"), .level = 3, .is_transient = true,

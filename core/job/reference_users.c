@@ -11,6 +11,7 @@ struct search {
     uint64_t serial;
     const struct job_document *after;
     const cJSON *input;
+    const struct scope *scope; /* NULL: all jobs */
     struct lineage below;
     struct lineage before, then; /* the job and those above it, before and after the edit */
     struct buffer kept;          /* texts: parameters that the edit does not take away */
@@ -47,13 +48,18 @@ static bool is_taken_away(struct search *s, const char *use)
     return false;
 }
 
+static bool is_in_scope(struct search *s, uint64_t serial)
+{
+    return s->scope == NULL || scope_has_job(&s->view, serial, s->scope);
+}
+
 /* The job may have the value by another path. All these searches together have the limit of one. */
 static bool keeps(struct search *s, uint64_t user, const char *use)
 {
     struct lineage above;
     struct job_spec spec;
     if (!lineage_read(&s->below, user, &spec) || texts_have(spec.rules.param_names, use) ||
-        references_is_changing(s->input, spec.name))
+        (references_is_changing(s->input, spec.name) && is_in_scope(s, user)))
         return true;
     begin_above(s, &above, true);
     above.followed = s->below.followed;
@@ -65,8 +71,7 @@ static bool keeps(struct search *s, uint64_t user, const char *use)
     return is_kept;
 }
 
-static void refuse(struct search *s, uint64_t user, const char *use, const struct scope *scope,
-                   struct field_errors *errors)
+static void refuse(struct search *s, uint64_t user, const char *use, struct field_errors *errors)
 {
     const char *dot = strrchr(use, '.'), *name = dot != NULL ? dot + 1 : use;
     struct job_spec spec;
@@ -76,14 +81,14 @@ static void refuse(struct search *s, uint64_t user, const char *use, const struc
             : lineage_read(&s->before, s->serial, &spec) && texts_have(spec.rules.param_names, use);
     const char *field = !is_own ? "/depends_on" : dot != NULL ? "/outputs" : "/params";
     const char *kind = dot != NULL ? "output" : "parameter";
-    if ((scope == NULL || scope_has_job(&s->view, user, scope)) && lineage_read(&s->below, user, &spec))
+    if (is_in_scope(s, user) && lineage_read(&s->below, user, &spec))
         field_errors_add(errors, field, "the job \"%.100s\" uses the %s \"%s\"" JOB_FILE_IN_USE, spec.name, kind, name);
     else
         field_errors_add(errors, field, "a job outside of your scope uses the %s \"%s\"; ask an administrator", kind,
                          name);
 }
 
-static bool check_user(struct search *s, uint64_t user, const struct scope *scope, struct field_errors *errors)
+static bool check_user(struct search *s, uint64_t user, struct field_errors *errors)
 {
     struct job_spec spec;
     if (!lineage_read(&s->below, user, &spec))
@@ -92,7 +97,7 @@ static bool check_user(struct search *s, uint64_t user, const struct scope *scop
     buffer_append(&s->uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
     for (const char *use = NULL; (use = texts_next(texts_of(&s->uses), use)) != NULL;)
         if (is_taken_away(s, use) && !keeps(s, user, use)) {
-            refuse(s, user, use, scope, errors);
+            refuse(s, user, use, errors);
             return false;
         }
     return true;
@@ -113,7 +118,7 @@ static bool may_break(const struct job_rules *before, struct bytes depends, cons
            (depends.size > 0 && !texts_equal(depends, buffer_bytes(&after->depends)));
 }
 
-static bool check_users(struct search *s, const struct id *job, const struct scope *scope, struct field_errors *errors)
+static bool check_users(struct search *s, const struct id *job, struct field_errors *errors)
 {
     uint8_t item[sizeof job->bytes + 1] = {0}; /* as in job_document.depends */
     bool is_valid = true;
@@ -126,7 +131,7 @@ static bool check_users(struct search *s, const struct id *job, const struct sco
     lineage_add_depends(&s->then, (struct bytes){item, sizeof item});
     lineage_add_links(&s->below, s->serial);
     for (const struct relative *at = NULL; is_valid && (at = lineage_next(&s->below, at)) != NULL;)
-        is_valid = check_user(s, at->serial, scope, errors);
+        is_valid = check_user(s, at->serial, errors);
     lineage_deinit(&s->before);
     lineage_deinit(&s->then);
     buffer_deinit(&s->kept);
@@ -138,7 +143,7 @@ static bool check_users(struct search *s, const struct id *job, const struct sco
 bool reference_users_check(const struct job_defaults *defaults, const struct job_spec *before, struct bytes depends,
                            const cJSON *input, const struct job_document *after, struct field_errors *errors)
 {
-    struct search s = {.serial = before->serial, .after = after, .input = input};
+    struct search s = {.serial = before->serial, .after = after, .input = input, .scope = defaults->scope};
     struct error err;
     if (!may_break(&before->rules, depends, after))
         return true;
@@ -147,7 +152,7 @@ bool reference_users_check(const struct job_defaults *defaults, const struct job
         return false;
     }
     lineage_init(&s.below, &s.view, LINK_CHILD);
-    const bool is_valid = check_users(&s, &before->id, defaults->scope, errors);
+    const bool is_valid = check_users(&s, &before->id, errors);
     lineage_deinit(&s.below);
     state_view_end(&s.view);
     return is_valid;

@@ -8,6 +8,7 @@
 #include "job/scope.h"
 #include "options/value_places.h"
 #include "state/rows/members.h"
+#include "state/rows/values.h"
 #include "state/selection.h"
 
 enum { USE_SIZE = JOB_NAME_MAX + 1 + VALUE_REFERENCE_NAME_MAX + 1 };
@@ -247,7 +248,32 @@ bool references_bind(const struct referrer *job, cJSON *config)
     return done;
 }
 
-/* --- typos --- */
+/* --- warnings --- */
+
+void references_warn_of_required(const struct job_defaults *defaults, const cJSON *input, struct job_document *job)
+{
+    const struct job_rules *rules = &job->spec.rules;
+    struct state_view view;
+    struct lineage above;
+    struct error ignored; /* then there is no warning */
+    struct value value;
+    if (rules->param_names.size == 0 || job->depends.size == 0 || member_of(input, "changing") != NULL ||
+        state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
+        return;
+    lineage_init(&above, &view, LINK_PARENT);
+    lineage_add_depends(&above, buffer_bytes(&job->depends));
+    for (const char *name = NULL; (name = texts_next(rules->param_names, name)) != NULL;) {
+        char pointer[ERROR_FIELD_SIZE] = "/params";
+        pointer_append(pointer, sizeof pointer, name);
+        if (values_find(rules->params, name, &value) || lineage_declares(&above, name))
+            continue;
+        job_warnings_add(&job->warnings, pointer,
+                         "has no default, and no job before this one declares it, so runs after those jobs will fail");
+        break;
+    }
+    lineage_deinit(&above);
+    state_view_end(&view);
+}
 
 /* "${param:-x}" and "${outputs[0]}" are expansions of a shell. */
 static bool has_typo(const char *text)

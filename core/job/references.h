@@ -25,6 +25,9 @@ must_use bool references_bind(const struct referrer *job, cJSON *config);
 /* Warns of text that is nearly a reference, such as ${params:x}. */
 void references_warn_of_typos(const cJSON *config, struct job_warnings *warnings);
 
+/* Warns of a required parameter of a dependent job that no job above it passes on. */
+void references_warn_of_required(const struct job_defaults *defaults, const cJSON *input, struct job_document *job);
+
 /* Replaces the ids in the references of a JSON text by the present names, from `begin` on. The id of a deleted job
  * stays. It reads the view only if there is such an id. Any thread. */
 void references_show_names(struct state_view *view, struct buffer *json, size_t begin);

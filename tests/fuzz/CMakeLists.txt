@@ -65,6 +65,7 @@ chronos_fuzz_target(fuzz_assignment CORPUS assignment USES chronos_execute)
 chronos_fuzz_target(fuzz_job_copy CORPUS job_copy USES chronos_agent)
 chronos_fuzz_target(fuzz_event CORPUS event USES chronos_api)
 chronos_fuzz_target(fuzz_variable CORPUS variable USES chronos_secrets)
+chronos_fuzz_target(fuzz_values CORPUS values USES chronos_values)
 chronos_fuzz_target(fuzz_otlp_answer CORPUS otlp_answer USES chronos_trace)
 chronos_fuzz_target(fuzz_traceparent CORPUS traceparent USES chronos_trace)
 

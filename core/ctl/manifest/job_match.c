@@ -15,7 +15,7 @@ static const char *const runtime_members[] = {
     NULL};
 
 /* Free text, where stars are normal text. */
-static const char *const text_members[] = {"name", "description", "tags", "held", NULL};
+static const char *const text_members[] = {"name", "description", "tags", "held", "params", NULL};
 
 static bool is_one_of(const char *name, const char *const *names)
 {
