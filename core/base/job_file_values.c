@@ -6,7 +6,7 @@
 #include "base/limits.h"
 #include "base/value_reference.h"
 
-enum { VISITS_MAX = 1000 }; /* jobs in which the search for a parameter looks; beyond it the server decides */
+enum { VISITS_MAX = 1000 }; /* jobs in which the search for a parameter looks; beyond it the dry run accepts it */
 
 static const cJSON *member_of(const cJSON *job, const char *key)
 {
@@ -68,21 +68,29 @@ struct sources {
     int visits;
 };
 
-/* A job above `job` that declares the parameter, or may do so, because the file lacks it. The server itself sees the
- * direct parents that the file lacks. */
-static const char *find_declaring(struct sources *s, const cJSON *job, struct bytes param)
+/* `param` NULL: any parameter or output. */
+static bool has_value(const cJSON *job, const struct bytes *param)
+{
+    const cJSON *params = member_of(job, "params"), *outputs = member_of(job, "outputs");
+    if (param != NULL)
+        return declares(params, *param);
+    return cJSON_GetArraySize(params) + cJSON_GetArraySize(outputs) > 0 || cJSON_IsString(outputs);
+}
+
+/* A job that the file lacks may declare any parameter, but the server itself sees such a direct parent. */
+static bool inherits(struct sources *s, const cJSON *job, const struct bytes *param)
 {
     const cJSON *depends = member_of(job, "depends_on"), *reference;
-    const char *found = NULL;
+    s->visits = job == s->job ? 0 : s->visits;
     JOB_FILE_EACH_REFERENCE(reference, depends) {
         const char *name = job_file_reference_name(reference);
         const cJSON *parent = name != NULL ? s->find(s->arg, name) : NULL;
-        if (parent == NULL ? job != s->job : declares(member_of(parent, "params"), param) || ++s->visits > VISITS_MAX)
-            return name;
-        if (parent != NULL && (found = find_declaring(s, parent, param)) != NULL)
-            break;
+        if (++s->visits > VISITS_MAX || (parent == NULL && job != s->job && param != NULL))
+            return param != NULL;
+        if (parent != NULL && parent != s->job && (has_value(parent, param) || inherits(s, parent, param)))
+            return true;
     }
-    return found;
+    return false;
 }
 
 static bool is_parent(const cJSON *job, struct bytes name)
@@ -94,21 +102,26 @@ static bool is_parent(const cJSON *job, struct bytes name)
     return false;
 }
 
+static bool is_provided(struct sources *s, const struct value_reference *reference)
+{
+    char name[JOB_NAME_MAX + 1];
+    if (reference->job.size == 0)
+        return inherits(s, s->job, &reference->name);
+    (void)snprintf(name, sizeof name, "%.*s", (int)reference->job.size, (const char *)reference->job.data);
+    const cJSON *source = s->find(s->arg, name);
+    return source != NULL ? declares(member_of(source, "outputs"), reference->name)
+                          : !is_parent(s->job, reference->job);
+}
+
+/* The empty text only tells the server that the job inherits values, so that it refuses the reference. */
 static bool name_source(void *arg, const struct value_reference *reference)
 {
     struct sources *s = arg;
-    char name[JOB_NAME_MAX + 1];
-    if (reference->job.size == 0) {
-        s->visits = 0;
-        const bool is_own = declares(member_of(s->job, "params"), reference->name);
-        const char *found = is_own ? NULL : find_declaring(s, s->job, reference->name);
-        return found == NULL || add_name(s->job, found);
-    }
-    (void)snprintf(name, sizeof name, "%.*s", (int)reference->job.size, (const char *)reference->job.data);
-    const cJSON *source = s->find(s->arg, name);
-    const bool is_named =
-        source != NULL ? declares(member_of(source, "outputs"), reference->name) : !is_parent(s->job, reference->job);
-    return !is_named || add_name(s->job, name);
+    char text[JOB_NAME_MAX + VALUE_REFERENCE_NAME_MAX + sizeof "output:."];
+    (void)snprintf(text, sizeof text, "%.*s", (int)reference->whole.size - 3, (const char *)reference->whole.data + 2);
+    if (is_provided(s, reference))
+        return add_name(s->job, text);
+    return !inherits(s, s->job, NULL) || add_name(s->job, "");
 }
 
 bool job_file_name_sources(cJSON *job, job_file_find find, const void *arg)

@@ -12,7 +12,8 @@
 
 /* The job of this name in the file, with its whole depends_on; NULL: there is none. */
 typedef const cJSON *(*job_file_find)(const void *arg, const char *name);
-/* For a dry run, before job_file_cut: names the jobs whose values `job` refers to. False: out of memory. */
+/* For a dry run, before job_file_cut: names the values of other jobs that `job` refers to and the file provides, as
+ * "param:NAME" and "output:JOB.NAME". False: out of memory. */
 must_use bool job_file_name_sources(cJSON *job, job_file_find find, const void *arg);
 
 /* The end of the server's message if a change would break a reference in a job below. */

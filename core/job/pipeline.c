@@ -225,7 +225,7 @@ static void check_changing(const struct fields *document)
 {
     const cJSON *list = field_get(document, "changing");
     if (list != NULL && !cJSON_IsArray(list))
-        field_refuse(document, "changing", "must be a list of names of jobs");
+        field_refuse(document, "changing", "must be a list of names");
 }
 
 bool pipeline_read(const struct fields *document, const struct schedule *schedule, struct job_document *job,

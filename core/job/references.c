@@ -21,7 +21,7 @@ struct binding {
     struct buffer known; /* texts: the values that the stored version uses */
     struct buffer uses;
     char pointer[ERROR_FIELD_SIZE]; /* in the config */
-    bool trusts_file;               /* a dry run, in which the jobs of "changing" are not yet as in their file */
+    bool trusts_file;               /* a dry run, for which "changing" names values that a file will declare */
     bool needs_round, no_memory;
     uint32_t count; /* of different references */
 };
@@ -79,12 +79,23 @@ static bool add_use(struct binding *b, const char *use)
     return true;
 }
 
+/* `job` NULL: a parameter. */
+static bool is_in_file(const struct binding *b, const char *job, const char *name)
+{
+    char text[sizeof "output:." + 2 * USE_SIZE];
+    if (job != NULL)
+        (void)snprintf(text, sizeof text, "output:%s.%s", job, name);
+    else
+        (void)snprintf(text, sizeof text, "param:%s", name);
+    return b->trusts_file && references_is_changing(b->job->document, text);
+}
+
 static void check_param(struct binding *b, const char *name)
 {
     if (!add_use(b, name) || has_item(member_of(b->job->document, "params"), name))
         return;
     b->needs_round = true;
-    if (!b->trusts_file && !lineage_declares(&b->above, name))
+    if (!is_in_file(b, NULL, name) && !lineage_declares(&b->above, name))
         refuse(b, "neither this job nor one before it declares the parameter \"%s\"; for plain text, write $${param:",
                name);
 }
@@ -113,9 +124,11 @@ static void bind_output(struct binding *b, const struct value_reference *referen
     if (is_above)
         copy_text((struct bytes){bound, strlen(bound)}, use);
     b->needs_round = true;
-    if (!add_use(b, use) || (b->trusts_file && references_is_changing(b->job->document, is_above ? spec.name : job)))
+    if (!add_use(b, use) || is_in_file(b, is_above ? spec.name : job, name))
         return;
-    if (!is_above)
+    if (!is_above && b->trusts_file) /* the dry run lacks the parents that are new */
+        refuse(b, "no job \"%s\" before this one declares an output \"%s\"", job, name);
+    else if (!is_above)
         refuse(b, "no job \"%s\" runs before this one; add it to depends_on, or for plain text write $${output:", job);
     else if (!is_declared)
         refuse(b, "the job \"%s\" declares no output \"%s\"", spec.name, name);

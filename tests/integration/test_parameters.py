@@ -166,6 +166,7 @@ class Parameters(CtlCase):
             with self.subTest(command):
                 name = command[0]
                 self.assertEqual(self.ctl("job", *command, "--dry-run", "-f", self.chain(name))[1], "")
+                self.assertIn('an output "fiel"', "".join(self.ctl("job", *command, "--dry-run", "-f", self.chain(name, used="fiel"), code=REFUSED)))
                 self.ctl("job", *command, "-f", self.chain(name))
                 self.assertEqual(self.out("job", "apply", "-f", self.chain(name)).count("unchanged"), 3)
                 self.assertIn("uses the output", "".join(self.ctl("job", *command, "-f", self.chain(name, "path"), code=REFUSED)))
@@ -257,6 +258,7 @@ class Parameters(CtlCase):
         job = self.job("flagged")
         self.assertEqual([job[key] for key in ("params", "outputs", "skip_exit_codes", "approval")], [
             {"a": {"type": "text", "default": "x=y"}, "b": {"type": "text"}}, ["file"], [3], {"role": "operator", "timeout": "4h", "others_only": True}])
+        self.assertIn('params:\n  a                text; default "x=y"\n  b                required text\n', self.out("job", "get", "flagged"))
         self.ctl("job", "update", "flagged", "--param", "a-", "--outputs", "", "--skip-exit-code", "", "--approval=false", "--group-rate", "2/m",
                  "--group-max-concurrent", "3", "--webhook", "http://127.0.0.1:9/")
         self.ctl("job", "update", "flagged", "--outputs", "id=/data/id", "--group-rate", "")

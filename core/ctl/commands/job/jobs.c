@@ -412,13 +412,41 @@ static void append_excluded(struct invocation *invocation, const cJSON *answer)
     }
 }
 
+/* A line for each: "  limit            number; min 1; default 10; Rows to load" */
+static void append_params(struct invocation *invocation, const cJSON *params)
+{
+    const cJSON *param, *rule;
+    struct buffer line;
+    buffer_init(&line, OUT_BYTES_MAX);
+    buffer_append_string(&invocation->out, "params:\n");
+    cJSON_ArrayForEach(param, params) {
+        buffer_clear(&line);
+        buffer_appendf(&line, "  %-*s %s", KEY_WIDTH - 2, param->string,
+                       cJSON_HasObjectItem(param, "default") ? "" : "required ");
+        cJSON_ArrayForEach(rule, param) {
+            const bool has_label = strcmp(rule->string, "type") != 0 && strcmp(rule->string, "description") != 0;
+            buffer_appendf(&line, "%s%s%s", rule != param->child ? "; " : "", has_label ? rule->string : "",
+                           has_label ? " " : "");
+            if (cJSON_IsString(rule) && strcmp(rule->string, "default") != 0)
+                buffer_append_string(&line, rule->valuestring);
+            else
+                json_print(&line, rule);
+        }
+        text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
+        buffer_append_char(&invocation->out, '\n');
+    }
+    buffer_deinit(&line);
+}
+
 static int describe_job(struct invocation *invocation, const cJSON *job, const char *reference)
 {
     cJSON *answer;
     const cJSON *member;
     const bool has_waiting = cJSON_HasObjectItem(job, "open_runs"); /* `running` includes some of them */
     cJSON_ArrayForEach(member, job)
-        if (!has_waiting || strcmp(member->string, "running") != 0)
+        if (strcmp(member->string, "params") == 0 && cJSON_IsObject(member))
+            append_params(invocation, member);
+        else if (!has_waiting || strcmp(member->string, "running") != 0)
             append_member(invocation, member);
     if (!member_true(job, "enabled"))
         return EXIT_CODE_OK;
