@@ -72,6 +72,7 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct even
                                     .count = row->count,
                                     .source = (uint64_t)row->source,
                                     .notifier = (uint64_t)row->notifier,
+                                    .job = row->job,
                                     .is_of_round = !id_is_zero(&row->round),
                                     .in_flight = in_flight,
                                     .is_repeat = row->is_repeat != 0,
@@ -160,7 +161,8 @@ enum reason step_refusal(struct scheduler *s, struct job *job, int64_t scheduled
 bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_cause *cause,
                      struct pending_event *const *events, int64_t now_ms)
 {
-    struct trigger_run command = {.job = job->rules->id, .execution = id_next(&s->ids, now_ms)};
+    struct trigger_run command = {.job = job->rules != NULL ? job->rules->id : events[0]->job,
+                                  .execution = id_next(&s->ids, now_ms)};
     struct buffer bytes;
     int64_t ignored;
     struct flight *flight = flight_begin(s, COMMAND_TRIGGER);
@@ -265,9 +267,11 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
     struct trigger_cause cause = {.trigger = TRIGGER_DEPENDENCY, .scheduled_ms = event->scheduled_ms, .event_count = 1};
     if (event->kind == EVENT_DEPENDENTS)
         return follow(s, following, event);
-    if (event->kind == EVENT_START && has_rules && job->enabled) {
+    const bool is_resumed = event->kind == EVENT_START && job != NULL && !job->deleted && !id_is_zero(&event->job);
+    if (is_resumed || (event->kind == EVENT_START && has_rules && job->enabled)) {
+        cause.trigger = is_resumed ? TRIGGER_REPLAY : TRIGGER_DEPENDENCY;
         struct caused_event item = {.key = event->key, .is_last = true};
-        if (!step_can_be_judged(job))
+        if (!is_resumed && !step_can_be_judged(job))
             return true;
         cause.events = &item;
         flush(s, following); /* one command is built at a time */

@@ -190,9 +190,11 @@ static void check_owner(struct check *c, struct bytes key)
 /* The jobs of a round may be deleted. */
 static void check_step(struct check *c, struct bytes key)
 {
-    const uint8_t *at = key.data;
+    enum round_key_kind kind;
     struct id round;
-    memcpy(round.bytes, at + 1 + (*at == ROUND_KEY_WAITING ? SERIAL_KEY_SIZE : 0), ID_SIZE);
+    uint64_t serial;
+    if (!round_key_read(key, &kind, &round, &serial) || kind == ROUND_KEY_FAILURE)
+        return;
     struct round_key head = round_key_step(&round, 0);
     if (!is_there(c, STATE_ROUNDS, KEY_BYTES(head)))
         PROBLEM(c, key, "its round is not there");

@@ -6,6 +6,7 @@
 #include "state/hosts/keys_internal.h"
 #include "state/rows/alerts.h"
 #include "state/rows/audit.h"
+#include "state/rows/values.h"
 #include "state/state_internal.h"
 #include "state/inventory/keys_internal.h"
 
@@ -227,18 +228,22 @@ static enum status check_health(struct bytes key, struct bytes row, struct error
 
 static enum status check_rounds(struct bytes key, struct bytes row, struct error *err)
 {
-    const uint8_t *at = key.data;
     struct reader r = reader_of(row.data, row.size);
     struct round_row round;
     struct step_row step;
-    enum status status = check_key_size(key, sizeof(struct round_key), err);
-    if (!status && *at == ROUND_KEY_STEP)
-        return load_be64(at + 1 + ID_SIZE) == 0 ? round_row_decode(row, &round, err) : step_row_decode(row, &step, err);
-    if (!status && *at != ROUND_KEY_WAITING)
+    struct values_row values;
+    enum round_key_kind kind;
+    struct id id;
+    uint64_t serial;
+    if (!round_key_read(key, &kind, &id, &serial))
         return error_set(err, STATUS_CORRUPT, "the key names no round");
-    if (!status)
-        status = row_open(&r, "rounds", err);
-    return status ? status : row_close(&r, "rounds", err);
+    if (kind == ROUND_KEY_STEP)
+        return serial == 0 ? round_row_decode(row, &round, err) : step_row_decode(row, &step, err);
+    enum status status = kind >= ROUND_KEY_PARAMS ? values_row_decode(row, &values, err) : row_open(&r, "rounds", err);
+    if (status || kind < ROUND_KEY_PARAMS)
+        return status ? status : row_close(&r, "rounds", err);
+    return serial == 0 || values_are_valid(values.list) ? STATUS_OK
+                                                        : error_set(err, STATUS_CORRUPT, "a list of values is damaged");
 }
 
 static enum status check_alerts(struct bytes key, struct bytes row, struct error *err)

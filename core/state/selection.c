@@ -127,3 +127,15 @@ bool state_selects_job(struct state_view *view, uint64_t serial, struct bytes na
     return tags.size == 0 ||
            (state_get_job(view, &spec.id, &row, &err) == STATUS_OK && state_document_has_tags(row.document, tags));
 }
+
+struct bytes document_behind_name(struct bytes document)
+{
+    const char *comma = memchr(document.data, ',', document.size);
+    return comma != NULL ? (struct bytes){comma, document.size - (size_t)(comma - (const char *)document.data)}
+                         : document;
+}
+
+bool spec_has_schedule(const struct job_spec *spec)
+{
+    return spec->schedule_count > 0 && strcmp(spec->schedules[0], "@manually") != 0;
+}

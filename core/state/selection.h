@@ -12,6 +12,9 @@ struct bytes document_member(struct bytes document, const char *key);
 cJSON *document_member_parse(struct bytes document, const char *key);
 /* The same for a text without escapes, such as a name or a time. Empty: it is no text. */
 struct bytes document_member_text(struct bytes document, const char *key);
+/* A stored job without its name, with which it begins. */
+struct bytes document_behind_name(struct bytes document);
+bool spec_has_schedule(const struct job_spec *spec); /* other than @manually */
 
 struct job_label {
     char name[JOB_NAME_TEXT_SIZE]; /* "": there is no such job */

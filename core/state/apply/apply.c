@@ -8,6 +8,7 @@
 #include "state/apply/approval.h"
 #include "state/apply/copies/copies.h"
 #include "state/calls/apply_internal.h"
+#include "state/apply/pipelines/pipelines.h"
 #include "state/level.h"
 #include "state/inventory/apply_internal.h"
 
@@ -138,8 +139,9 @@ static enum status dispatch(struct apply *a, enum command_type type)
     case COMMAND_INVENTORY:
         return apply_inventory(a);
     case COMMAND_ROUND_CANCEL:
+        return a->is_level_3 ? apply_round_cancel(a) : apply_malformed(a);
     case COMMAND_ROUND_RESUME:
-        break;
+        return a->is_level_3 ? apply_round_resume(a) : apply_malformed(a);
     case COMMAND_APPROVE:
         return a->is_level_3 ? apply_approve(a) : apply_malformed(a);
     case COMMAND_CALLS:

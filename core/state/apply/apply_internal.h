@@ -351,8 +351,8 @@ must_use enum status rollout_begin(struct apply *a, struct open_run *run, bool i
 /* No further host starts; with `cancels` the running ones are cancelled. Steps do the work and end the run. */
 must_use enum status rollout_halt(struct apply *a, const struct id *execution, enum reason reason, bool cancels);
 must_use enum status rollout_follow_end(struct apply *a, const struct id *execution, enum reason reason);
-/* Retention deletes the run. Sets *ret_has_failed if it had failed before a late result. */
-must_use enum status rollout_expire(struct apply *a, const struct id *execution, bool *ret_has_failed);
+/* Retention deletes the run. */
+must_use enum status rollout_expire(struct apply *a, const struct id *execution);
 must_use enum status hosts_restore(struct apply *a); /* before the runs end */
 must_use enum status forget_node_addresses(struct apply *a, struct bytes node);
 

@@ -43,7 +43,6 @@ enum status approval_ask(struct apply *a, const struct job_spec *spec, struct op
     struct run_approval *approval = &run->extras.approval;
     approval->role = spec->rules.approval_role;
     approval->others_only = spec->rules.approval_others_only;
-    approval->askers = texts_one(a->origin.principal);
     if (timeout_ms > 0 && timeout_ms < INT64_MAX / 2) {
         approval->expires_ms = a->wall_ms + timeout_ms;
         run->next_attempt_ms = a->now_ms + timeout_ms;

@@ -60,6 +60,8 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
                                .scheduled_ms = slot.scheduled_ms,
                                .extras = {.backfill = {command->id.bytes, sizeof command->id.bytes},
                                           .no_dependents = backfill->no_dependents,
+                                          .params = backfill->params,
+                                          .triggered_by = backfill->asked_by,
                                           .round_flags = backfill->with_done ? STEP_REPEATS_DONE : 0}};
         if ((slot.home != 0) != (spec->placement == PLACEMENT_ALL))
             return apply_refuse(a, STATUS_STALE); /* the placement has changed; no run has begun yet */
@@ -90,17 +92,14 @@ static enum status go_on(struct apply *a, const struct backfill *command, struct
         return status;
     if (backfill.cursor_ms != command->from_cursor_ms || backfill.stopped_ms != 0)
         return apply_refuse(a, STATUS_STALE);
-    struct buffer left_out; /* `backfill` borrows from a buffer that runs use, too */
-    buffer_init(&left_out, BACKFILL_SLOTS_MAX);
-    buffer_append(&left_out, backfill.left_out.data, backfill.left_out.size);
-    backfill.left_out = buffer_bytes(&left_out);
+    struct buffer row = a->state->event_row; /* `backfill` borrows from it, and runs use that buffer, too */
+    buffer_init(&a->state->event_row, row.limit);
     backfill.cursor_ms = command->row.cursor_ms;
     backfill.position = command->row.position;
-    status = left_out.failed ? apply_buffer_failed(a, &left_out, "a row of backfills")
-                             : begin_runs(a, command, slots, spec, &backfill);
+    status = begin_runs(a, command, slots, spec, &backfill);
     if (!status && !a->result->status) /* a refused entry leaves the cursor */
         status = is_done(&backfill) ? drop(a, key) : save(a, key, &backfill);
-    buffer_deinit(&left_out);
+    buffer_deinit(&row);
     return status;
 }
 
@@ -171,6 +170,7 @@ static enum status begin(struct apply *a, const struct backfill *command, uint64
     struct backfill_row row = command->row;
     row.job = (struct bytes){command->job.bytes, sizeof command->job.bytes};
     row.created_ms = a->wall_ms;
+    row.asked_by = texts_one(a->origin.principal);
     return save(a, key, &row);
 }
 

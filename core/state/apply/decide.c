@@ -408,6 +408,8 @@ static enum status take_step(struct apply *a, struct triggering *t, const struct
     enum status status = load_round(a, &start->round, &round);
     if (round.is_restored && t->skipped_as == REASON_NONE)
         t->skipped_as = REASON_RESTORED;
+    if (round.is_cancelled && t->skipped_as == REASON_NONE)
+        t->skipped_as = REASON_ROUND_CANCELLED;
     return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(start->round)) : status;
 }
 
@@ -467,7 +469,8 @@ static enum status take_cause(struct apply *a, struct triggering *t)
 static enum status create_runs(struct apply *a, struct triggering *t)
 {
     const struct trigger_run *command = t->command;
-    if (!id_is_zero(&t->start.round) && (command->reason == REASON_CALENDAR || !t->spec->enabled))
+    if (!id_is_zero(&t->start.round) && t->cause.trigger != TRIGGER_REPLAY &&
+        (command->reason == REASON_CALENDAR || !t->spec->enabled))
         return round_pass_over(a, &t->start, command->reason == REASON_CALENDAR ? REASON_CALENDAR : REASON_DISABLED);
     const bool on_all = t->spec->placement == PLACEMENT_ALL && t->skipped_as == REASON_NONE; /* one run says why */
     t->count = on_all ? command->home_count : 1;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "state/apply/approval.h"
+#include "state/apply/rounds/rounds_internal.h"
 #include "state/rows/recall.h"
 
 /* --- the other runs to consider --- */
@@ -292,7 +293,8 @@ enum status skip_run(struct apply *a, const struct job_spec *spec, struct job_ma
                      enum reason reason, const char *error)
 {
     describe_run(a, spec, marks, run);
-    return begin_skipped(a, marks, run, reason, error);
+    enum status status = round_admit(a, spec, marks, run);
+    return status ? status : begin_skipped(a, marks, run, reason, error);
 }
 
 /* Nothing stands in its way. */
@@ -371,7 +373,8 @@ static enum status begin_asking(struct apply *a, const struct job_spec *spec, st
     enum status status = approval_is_asked(a, run, &is_sibling);
     if (status || (!is_sibling && marks->waiting >= JOB_WAITING_MAX))
         return status ? status : begin_skipped(a, marks, run, REASON_QUEUE_FULL, NULL);
-    run->extras.approval = (struct run_approval){.state = APPROVAL_WAITING, .is_forced = force};
+    run->extras.approval.state = APPROVAL_WAITING;
+    run->extras.approval.is_forced = force;
     if (is_on_hosts && (status = rollout_create(a, spec, run, force)) != STATUS_OK)
         return status;
     marks->active++;
@@ -411,8 +414,10 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
                       bool force, const struct placement_node *node)
 {
     struct lane whole = whole_job(marks), *lane = &whole;
-    enum status status = STATUS_OK;
     describe_run(a, spec, marks, run);
+    enum status status = round_admit(a, spec, marks, run);
+    if (status)
+        return status;
     struct admission admission = {ADMIT_START, REASON_NONE};
     enum reason skipped_as = REASON_OVERLAP;
     const bool is_on_hosts =

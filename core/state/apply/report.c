@@ -3,7 +3,7 @@
 
 #include <chronos/executor.h>
 
-#include "state/apply/apply_internal.h"
+#include "state/apply/pipelines/pipelines.h"
 #include "state/rows/recall.h"
 
 static const int64_t retry_after_max_ms = INT64_C(24) * 3600 * 1000;
@@ -106,6 +106,7 @@ static enum status end_run(struct apply *a, const struct open_run *run, struct j
         .output_tail = report->output_tail,
         .output_bytes = report->output_bytes,
         .output_truncated = report->output_truncated,
+        .outputs = report->outputs,
     };
     enum status result = finish_run(a, run, true, marks, &end);
     return result ? result : save_marks(a, run->serial, marks);
@@ -142,12 +143,19 @@ static bool is_node_loss(const struct run_report *report)
 }
 
 static enum status finish_attempt(struct apply *a, struct open_run *run, struct job_marks *marks,
-                                  const struct run_report *report)
+                                  const struct run_report *given)
 {
+    struct run_report judged = *given;
+    const struct run_report *report = &judged;
+    struct job_spec spec;
+    enum status status = a->is_level_3 && given->exit_code > 0 ? glance_spec(a, run->serial, &spec) : STATUS_NOT_FOUND;
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    const bool skips_rest = !status && report_skips_rest(&spec.rules, &judged);
     record_attempt(a, run, report);
     switch (report->outcome) {
     case RUN_SUCCESS:
-        return end_run(a, run, marks, report, RUN_SUCCESS, REASON_NONE);
+        return end_run(a, run, marks, report, RUN_SUCCESS, skips_rest ? REASON_SKIPS_REST : REASON_NONE);
     case RUN_FAILED:
     case RUN_TIMEOUT:
         return fail_attempt(a, run, marks, report);

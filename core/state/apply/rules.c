@@ -2,7 +2,7 @@
  * rules pass through here without reading a row. */
 #include <string.h>
 
-#include "state/apply/rounds/rounds_internal.h"
+#include "state/apply/pipelines/pipelines.h"
 #include "state/hosts/match.h"
 #include "state/rows/members.h"
 #include "state/rows/recall.h"
@@ -373,6 +373,8 @@ enum status forget_rules(struct apply *a, const struct job_spec *spec)
         status = forget_health(a, spec->serial);
     if (!status && a->is_level_3)
         status = results_forget(a, spec->serial);
+    if (!status && a->is_level_3)
+        status = round_note_failure(a, spec->serial, NULL);
     if (!status && a->is_level_3)
         status = deleted_job_keep(a, spec);
     if (!status && a->is_level_3)

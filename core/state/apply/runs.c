@@ -384,7 +384,7 @@ enum status apply_assign(struct apply *a)
 
 /* --- CANCEL --- */
 
-static enum status cancel(struct apply *a, struct open_run *run, enum reason reason)
+enum status cancel_open_run(struct apply *a, struct open_run *run, enum reason reason)
 {
     if ((run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING) &&
         (run->node[0] != '\0' || run->extras.on_hosts)) {
@@ -410,7 +410,7 @@ static enum status cancel_one(struct apply *a, const struct cancel_run *item)
     a->result->id = item->execution;
     enum status status = load_open(a, &item->execution, &run);
     if (!status)
-        return cancel(a, &run, item->reason);
+        return cancel_open_run(a, &run, item->reason);
     if (status == STATUS_NOT_FOUND)
         status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(item->execution), &row);
     const bool has_ended = status == STATUS_OK;

@@ -2,7 +2,7 @@
  */
 #include <string.h>
 
-#include "state/apply/rounds/rounds_internal.h"
+#include "state/apply/pipelines/pipelines.h"
 #include "state/history.h"
 
 /* The limits by count and bytes, which spare no run. */
@@ -26,6 +26,11 @@ static enum status look_for_older(struct apply *a, const struct execution_row *e
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+static const struct id *round_of(const struct id *id, const struct execution_row *execution)
+{
+    return id_is_zero(&execution->round) ? id : &execution->round;
+}
+
 static enum status delete_execution(struct apply *a, const struct id *id, const struct execution_row *execution,
                                     uint64_t size, struct job_marks *marks)
 {
@@ -40,11 +45,10 @@ static enum status delete_execution(struct apply *a, const struct id *id, const 
     enum status status = apply_delete(a, STATE_EXECUTIONS, KEY_BYTES(*id));
     if (!status && failed)
         status = apply_delete(a, STATE_FAILED, KEY_BYTES(*id));
-    bool keeps_round = execution->status != RUN_SUCCESS;
     if (!status && a->is_level_3)
-        status = rollout_expire(a, id, &keeps_round);
-    if (!status && a->is_level_3 && keeps_round)
-        status = round_expire(a, id_is_zero(&execution->round) ? id : &execution->round);
+        status = rollout_expire(a, id);
+    if (!status && a->is_level_3)
+        status = round_expire(a, round_of(id, execution), marks != NULL && !marks->deleted);
     if (status || !marks)
         return status ? status : deleted_job_lose_run(a, serial);
     marks->executions--;
@@ -76,19 +80,21 @@ enum status relink_run(struct apply *a, const struct id *next, const struct id *
     return apply_put(a, STATE_EXECUTIONS, KEY_BYTES(*next), buffer_bytes(&a->state->row));
 }
 
-/* An old run of a job that has more than `kept`. If it leaves, an older one that stays remains in the chain. */
+/* An old run of a job that has more than `kept`. If it leaves, an older one that stays remains in the chain.
+ * `is_needed`: its round has the newest failure of a job. */
 static enum status thin_out(struct apply *a, const struct id *id, const struct execution_row *execution,
-                            const struct job_marks *marks, uint32_t kept, bool has_older, bool *ret_leaves)
+                            const struct job_marks *marks, uint32_t kept, bool has_older, bool is_needed,
+                            bool *ret_leaves)
 {
     struct history_place place;
     *ret_leaves = !has_older;
-    enum status status =
-        history_find(a->state, &a->txn, &marks->newest, id, execution->status, !has_older, &place, a->err);
+    enum status status = history_find(a->state, &a->txn, &marks->newest, id, execution->status,
+                                      !has_older && !is_needed, &place, a->err);
     if (status)
         return status;
     a->result->sweep_examined += place.reads;
     if (place.is_found)
-        *ret_leaves = place.newer >= kept && !place.is_newest_of_kind;
+        *ret_leaves = place.newer >= kept && !place.is_newest_of_kind && !is_needed;
     return *ret_leaves && has_older ? relink_run(a, &place.next, &execution->previous) : STATUS_OK;
 }
 
@@ -111,9 +117,13 @@ static enum status must_leave(struct apply *a, const struct sweep *sweep, const 
     uint32_t kept = !is_too_much && marks && !marks->deleted ? kept_per_job(a) : 0;
     if (kept > 0 && marks->executions <= kept)
         return STATUS_OK;
-    enum status status = look_for_older(a, execution, &has_older);
+    struct round_row round = {.active = 0};
+    enum status status = a->is_level_3 && !is_too_much ? load_round(a, round_of(id, execution), &round) : STATUS_OK;
+    if ((status && status != STATUS_NOT_FOUND) || round.active > 0)
+        return status;
+    status = look_for_older(a, execution, &has_older);
     if (status || kept > 0)
-        return status ? status : thin_out(a, id, execution, marks, kept, has_older, ret);
+        return status ? status : thin_out(a, id, execution, marks, kept, has_older, round.failures > 0, ret);
     *ret = !has_older;
     return STATUS_OK;
 }
@@ -249,15 +259,18 @@ static enum status sweep_audit(struct apply *a, bool *ret_more)
     return audit_expire(a, (int64_t)load_le64(before.data), SWEEP_DELETE_MAX, ret_more);
 }
 
-/* After the last execution, the sweep continues while there are expired keys, or rows of `audit` that are too old. */
+/* After the last execution, the sweep continues while there are expired keys, rows of deleted rounds, or rows of
+ * `audit` that are too old. */
 static enum status sweep_rest(struct apply *a)
 {
-    bool more_keys, more_audit = false;
+    bool more_keys, more_audit = false, more_rounds = false;
     struct id *next = &a->result->sweep_next;
     enum status status = idempotency_expire(a, SWEEP_DELETE_MAX, &more_keys);
     if (!status)
         status = sweep_audit(a, &more_audit);
-    if (!status && (more_keys || more_audit) && id_is_zero(next))
+    if (!status && a->is_level_3)
+        status = rounds_sweep(a, &more_rounds);
+    if (!status && (more_keys || more_audit || more_rounds) && id_is_zero(next))
         memset(next->bytes, 0xff, sizeof next->bytes);
     return status;
 }

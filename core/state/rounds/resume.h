@@ -43,6 +43,8 @@ struct resume_plan {
 must_use enum status resume_plan_init(struct resume_plan *plan, struct state_view *view, const struct round *round,
                                       const struct resume_request *request, struct error *err);
 void resume_plan_deinit(struct resume_plan *plan); /* accepts a zeroed one */
+/* Whether the round takes no resume now, whatever its steps are. */
+bool round_is_busy(const struct round *round);
 /* NULL: the job is not in the plan. */
 const struct resume_step *resume_plan_find(const struct resume_plan *plan, uint64_t serial);
 

@@ -328,7 +328,9 @@ static bool check_row(void *arg, struct bytes key, struct bytes row)
     const uint8_t *at = key.data;
     struct round_row round;
     struct step_row step;
-    sim_require(sim, *at == ROUND_KEY_STEP, "rounds: when all is quiet, no step waits", NULL);
+    sim_require(sim, *at != ROUND_KEY_WAITING, "rounds: when all is quiet, no step waits", NULL);
+    if (*at != ROUND_KEY_STEP)
+        return true;
     if (memcmp(at + 1 + sizeof(struct id), no_job, sizeof no_job) == 0) {
         STACK_OK(sim, round_row_decode(row, &round, &stack_error));
         sim_require(sim, round.active == 0 && round.waiting == 0, "rounds: when all is quiet, none is open", NULL);

@@ -1,4 +1,5 @@
 chronos_unit_test(state_record SOURCES rows/test_record.c USES chronos_state)
+chronos_unit_test(state_values SOURCES rows/test_values.c USES chronos_state)
 chronos_unit_test(state_command SOURCES test_command.c USES chronos_state)
 
 # Checks of a whole state, for all tests that have one.
@@ -18,6 +19,10 @@ if(TARGET storage_lmdb AND TARGET storage_sqlite)
     target_compile_definitions(test_state_${test} PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
     add_dependencies(test_state_${test} storage_lmdb storage_sqlite)
   endforeach()
+  chronos_unit_test(state_pipelines SOURCES pipelines/test_pipelines.c pipelines/test_resumes.c pipelines/pipeline.c fixture.c
+    USES chronos_state chronos_state_check)
+  target_compile_definitions(test_state_pipelines PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
+  add_dependencies(test_state_pipelines storage_lmdb storage_sqlite)
   # In this history the loss of a node quarantines a notifier that has several open runs.
   if(TEST unit.state_random)
     add_test(NAME unit.state_random.quarantine COMMAND test_state_random)

@@ -206,6 +206,9 @@ static void mirror_change(struct mirror *mirror, const struct state_change *chan
         return;
     case CHANGE_CALLS: /* its row may be empty */
         return;
+    case CHANGE_ROUND:
+        assert_int_not_equal(change->serial, 0);
+        return;
     case CHANGE_ALERT:
     case CHANGE_TALLY:
     case CHANGE_RESOURCE:
@@ -216,7 +219,6 @@ static void mirror_change(struct mirror *mirror, const struct state_change *chan
     case CHANGE_ROLLOUT:
     case CHANGE_HOST_RUN:
     case CHANGE_COPY:
-    case CHANGE_ROUND:
     case CHANGE_PAUSED_NAME:
     case CHANGE_PLUGIN:
     case CHANGE_NODE:

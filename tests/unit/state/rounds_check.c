@@ -69,31 +69,48 @@ static enum status check_round(const struct table_rows *rounds, const struct id 
     enum status status = round_row_decode(row, &head, err);
     if (status)
         return status;
-    for (uint32_t i = 0; i < rounds->count; i++) {
-        const uint8_t *key = rounds->items[i].key.data;
-        census->waiting += *key == ROUND_KEY_WAITING && memcmp(key + 1 + 8, round->bytes, sizeof(struct id)) == 0;
+    int64_t counts[STEP_STATUS_COUNT] = {0}, value_bytes = 0;
+    for (uint32_t i = 0; i < rounds->count && !head.is_deleted; i++) {
+        enum round_key_kind kind;
+        struct values_row values;
+        struct step_row step;
+        struct id id;
+        uint64_t serial;
+        if (!round_key_read(rounds->items[i].key, &kind, &id, &serial) || id_compare(&id, round) != 0)
+            continue;
+        census->waiting += kind == ROUND_KEY_WAITING;
+        if (kind == ROUND_KEY_STEP && serial != 0 && !step_row_decode(rounds->items[i].row, &step, err))
+            counts[step_status(&step)]++;
+        if (kind >= ROUND_KEY_PARAMS && !values_row_decode(rounds->items[i].row, &values, err))
+            value_bytes += (int64_t)values.list.size;
     }
+    if (memcmp(counts, head.counts, sizeof counts) != 0 || value_bytes != head.value_bytes)
+        return BROKEN("a round counts other steps or values than it has");
     if (head.active != census->runs + census->events || head.waiting != census->waiting)
         return BROKEN("a round counts %" PRId64 " active and %" PRId64 " waiting, and has %" PRId64 " and %" PRId64,
                       head.active, head.waiting, census->runs + census->events, census->waiting);
-    if (head.active == 0 && (head.waiting > 0 || !head.is_kept))
+    if (head.active == 0 && !head.is_deleted && (head.waiting > 0 || head.runs == 0 || head.work != ROUND_WORK_NONE))
         return BROKEN("a round stays that nothing will end");
     return STATUS_OK;
 }
 
 static enum status check_row_of_rounds(const struct table_rows *tables, const struct table_row *row, struct error *err)
 {
-    const uint8_t *key = row->key.data;
-    const bool is_step = *key == ROUND_KEY_STEP;
-    const uint64_t serial = load_be64(is_step ? key + 1 + sizeof(struct id) : key + 1);
     struct census census = {.runs = 0};
+    enum round_key_kind kind;
     struct id round;
-    memcpy(round.bytes, is_step ? key + 1 : key + 1 + 8, sizeof(struct id));
-    struct round_key step = round_key_step(&round, serial);
-    if (!is_step)
-        return table_rows_find(&tables[STATE_ROUNDS], step.bytes, sizeof step.bytes) != NULL
+    uint64_t serial;
+    if (!round_key_read(row->key, &kind, &round, &serial))
+        return BROKEN("a key of rounds is unknown");
+    const struct round_key owner = round_key_step(&round, kind < ROUND_KEY_PARAMS ? serial : 0);
+    if (kind == ROUND_KEY_FAILURE)
+        return table_rows_find(&tables[STATE_SCHED], (const uint8_t *)row->key.data + 1 + sizeof round, 8) != NULL
                    ? STATUS_OK
-                   : BROKEN("a step of job %" PRIu64 " is listed as waiting, and is gone", serial);
+                   : BROKEN("the newest failure of job %" PRIu64 " stays without the job", serial);
+    if (kind != ROUND_KEY_STEP)
+        return table_rows_find(&tables[STATE_ROUNDS], owner.bytes, sizeof owner.bytes) != NULL
+                   ? STATUS_OK
+                   : BROKEN("a row of kind %d about job %" PRIu64 " stays without its step or round", kind, serial);
     enum status status = count_runs(&tables[STATE_OPEN], &round, serial, &census, err);
     if (!status)
         status = count_events(&tables[STATE_EVENTS], &round, serial, &census, err);

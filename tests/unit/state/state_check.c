@@ -365,10 +365,26 @@ static uint64_t bytes_of_rollouts(const struct table_rows *rollouts)
     return bytes;
 }
 
+static uint64_t bytes_of_rounds(const struct table_rows *rounds)
+{
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < rounds->count; i++) {
+        enum round_key_kind kind;
+        struct round_row head;
+        struct error ignored; /* state_check finds damaged rows */
+        struct id round;
+        uint64_t serial;
+        if (round_key_read(rounds->items[i].key, &kind, &round, &serial) && kind == ROUND_KEY_STEP && serial == 0 &&
+            round_row_decode(rounds->items[i].row, &head, &ignored) == STATUS_OK)
+            bytes += (uint64_t)head.charged_bytes;
+    }
+    return bytes;
+}
+
 static enum status check_counters(struct check *c, uint64_t bytes)
 {
     const struct table_rows *t = c->tables;
-    bytes += bytes_of_rollouts(&t[STATE_ROLLOUTS]);
+    bytes += bytes_of_rollouts(&t[STATE_ROLLOUTS]) + bytes_of_rounds(&t[STATE_ROUNDS]);
     if (meta_number(c, "jobs_count") != t[STATE_JOBS].count || t[STATE_NAMES].count != t[STATE_JOBS].count ||
         t[STATE_SCHED].count != t[STATE_JOBS].count)
         return BROKEN(c, "jobs, names, sched and their counter differ: %u %u %u", (unsigned)t[STATE_JOBS].count,

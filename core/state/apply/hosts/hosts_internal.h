@@ -22,7 +22,8 @@ struct rollout {
     struct fleet_job job, stored_job;
     struct job_spec plan; /* borrows from state->plan_row */
     int64_t budget;
-    bool is_reported; /* a report has changed a host run */
+    bool is_reported;     /* a report has changed a host run */
+    struct bytes outputs; /* of a success that this entry reports; borrowed from it */
 };
 
 static inline enum status or_absent(enum status status)

@@ -215,13 +215,12 @@ enum status rollout_delete(struct rollout *r)
     return status || r->budget <= 0 ? status : write_head(r->a, &r->id, &r->stored, NULL);
 }
 
-enum status rollout_expire(struct apply *a, const struct id *execution, bool *ret_has_failed)
+enum status rollout_expire(struct apply *a, const struct id *execution)
 {
     struct rollout r;
     enum status status = rollout_open(a, execution, &r);
     if (status)
         return or_absent(status);
-    *ret_has_failed |= r.row.has_failed != 0;
     r.row.is_deleted = 1;
     r.row.correct_ms = 0;
     r.budget = STEP_BUDGET;

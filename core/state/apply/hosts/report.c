@@ -2,6 +2,7 @@
 #include <chronos/executor.h>
 
 #include "state/apply/hosts/hosts_internal.h"
+#include "state/apply/pipelines/pipelines.h"
 
 enum { RELEASED_DELAY_MS = 1000, ASSIGNMENTS_MAX = 2 * ATTEMPTS_MAX };
 
@@ -39,9 +40,10 @@ static bool is_retried(const struct rollout *r, struct host_run *run, const stru
     return true;
 }
 
-static enum status finish(struct rollout *r, struct host_run *run, const struct run_report *report)
+static enum status finish(struct rollout *r, struct host_run *run, struct run_report *report)
 {
     struct attempt_record record = {.started_ms = run->started_ms};
+    const enum reason if_success = report_skips_rest(&r->plan.rules, report) ? REASON_SKIPS_REST : REASON_NONE;
     describe_attempt(r->a, report, &record);
     note_start(r, run, record.started_ms);
     run->completed_ms = record.completed_ms;
@@ -62,7 +64,8 @@ static enum status finish(struct rollout *r, struct host_run *run, const struct 
     }
     if (report->outcome != RUN_SUCCESS && is_retried(r, run, report))
         return rollout_keep_attempt(r, run);
-    host_run_end(r, run, report->outcome, report->outcome == RUN_SUCCESS ? REASON_NONE : reason);
+    r->outputs = report->outputs;
+    host_run_end(r, run, report->outcome, report->outcome == RUN_SUCCESS ? if_success : reason);
     return STATUS_OK;
 }
 

@@ -145,7 +145,9 @@ static void end_without_failure(const struct rollout_row *row, struct run_end *e
         end->reason = row->cancel != REASON_NONE ? (enum reason)row->cancel : REASON_REPLACED;
     } else if (has_success) {
         end->status = is_cut ? RUN_CANCELLED : RUN_SUCCESS;
-        end->reason = is_cut ? (enum reason)row->stop : REASON_NONE;
+        end->reason = is_cut                                        ? (enum reason)row->stop
+                      : row->skips_rest == row->counts[RUN_SUCCESS] ? REASON_SKIPS_REST
+                                                                    : REASON_NONE;
     } else {
         end->status = RUN_SKIPPED;
         end->reason = (enum reason)(row->stop != REASON_NONE          ? row->stop
@@ -271,6 +273,8 @@ static enum status end_of_one(struct rollout *r, struct open_run *run, struct en
         add_attempt(r, run, one);
     e->end.status = one->phase == HOST_UNKNOWN ? RUN_LOST : one->outcome;
     e->end.reason = one->reason;
+    if (e->end.status == RUN_SUCCESS)
+        e->end.outputs = r->outputs;
     if (one->duration_ms >= 0 && one->started_ms != 0) {
         e->end.completed_ms = one->completed_ms;
         e->end.duration_ms =

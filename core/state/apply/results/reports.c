@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "state/apply/results/results_internal.h"
+#include "state/apply/pipelines/pipelines.h"
 
 struct reporting {
     struct apply *a;
@@ -79,7 +80,9 @@ static enum status take_end(struct reporting *p, struct rollout *r, struct host_
     if (p->item.kind == DUE_RETRIES)
         return rollout_keep_attempt(r, run);
     const bool is_cancelled = report->outcome == RUN_CANCELLED && run->cancel != REASON_NONE;
-    host_run_end(r, run, report->outcome, is_cancelled ? run->cancel : report->reason);
+    struct run_report judged = *report; /* the agent has decided the outcome */
+    const bool skips_rest = report->outcome == RUN_SUCCESS && report_skips_rest(&r->plan.rules, &judged);
+    host_run_end(r, run, report->outcome, is_cancelled ? run->cancel : skips_rest ? REASON_SKIPS_REST : report->reason);
     if (is_packed && (!run_status_is_failure(run->outcome) || r->row.kept_bytes >= ROLLOUT_OUTPUT_BYTES_KEPT))
         return STATUS_OK;
     enum status status = group_find(r, run, report, &run->group);

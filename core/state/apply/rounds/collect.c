@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "state/apply/rounds/rounds_internal.h"
+#include "state/apply/pipelines/pipelines.h"
 #include "state/history.h"
 
 enum { PAIRING_READS_MAX = 2000 }; /* runs that one end may look at in the history of the other parents */
@@ -14,6 +14,7 @@ struct collection {
     uint64_t serial;               /* of the join */
     struct job_tally tally;
     uint32_t reads;
+    struct buffer sources; /* struct source: the parents in other rounds, of the newest survey */
 };
 
 static enum status put_end(struct collection *c, int64_t on, int64_t number)
@@ -147,7 +148,10 @@ static enum status find_pair(struct collection *c, uint64_t parent, struct link_
             continue;
         *ret_execution = at;
         link->scheduled_ms = run.scheduled_ms;
-        link->end = step_end_of(parent, run.status, REASON_NONE);
+        link->of_round = id_is_zero(&run.round) ? at : run.round;
+        const struct bytes reason = document_member_text(run.json, "reason");
+        const bool skips_rest = texts_equal(reason, (struct bytes){"skips_rest", sizeof "skips_rest" - 1});
+        link->end = step_end_of(parent, run.status, skips_rest ? REASON_SKIPS_REST : REASON_NONE);
     }
     if (open_ms == link->scheduled_ms)
         *ret_execution = (struct id){{0}};
@@ -177,6 +181,7 @@ static enum status keep_ahead(struct collection *c, int64_t number)
 
 struct survey {
     bool is_complete;
+    bool is_obstructed; /* see STEP_IS_OBSTRUCTED */
     enum step_verdict verdict;
     uint64_t parent; /* whose end gives a verdict other than RUNS */
     struct step_end end;
@@ -184,7 +189,7 @@ struct survey {
     struct parent_runs runs;
 };
 
-static void take_link(struct survey *survey, uint64_t parent, const struct link_row *link)
+static void take_link(struct collection *c, struct survey *survey, uint64_t parent, const struct link_row *link)
 {
     struct id execution = {{0}};
     /* Level 2 collected only ends that were as asked, and did not store them. */
@@ -193,6 +198,10 @@ static void take_link(struct survey *survey, uint64_t parent, const struct link_
     if (link->execution.size == ID_SIZE)
         memcpy(execution.bytes, link->execution.data, ID_SIZE);
     parent_runs_add(&survey->runs, &execution);
+    if (id_compare(&link->of_round, &c->arrival->step.round) != 0) {
+        buffer_append(&c->sources, &(struct source){parent, link->of_round}, sizeof(struct source));
+        survey->is_obstructed |= verdict != VERDICT_RUNS;
+    }
     if (verdict == VERDICT_RUNS || survey->verdict == VERDICT_NOT_PLANNED)
         return;
     survey->verdict = verdict;
@@ -206,6 +215,7 @@ static enum status survey_links(struct collection *c, int64_t number, struct sur
     uint64_t parent = 0;
     enum status status = STATUS_OK;
     *ret = (struct survey){.is_complete = true, .verdict = VERDICT_RUNS};
+    buffer_clear(&c->sources);
     parent_runs_add(&ret->runs, &c->arrival->step.row.execution);
     while (!status && ret->is_complete && !(status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent))) {
         struct link_row link;
@@ -217,7 +227,7 @@ static enum status survey_links(struct collection *c, int64_t number, struct sur
             ret->is_complete = !status && !id_is_zero(&paired);
         }
         if (ret->is_complete)
-            take_link(ret, parent, &link);
+            take_link(c, ret, parent, &link);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -236,7 +246,12 @@ static enum status decide(struct collection *c, const struct survey *survey, int
     step.row.scheduled_ms = scheduled_ms;
     step.row.origin = (int64_t)c->serial;
     step.row.source = arrived->row.source;
-    step.row.flags = (arrived->row.flags & ROUND_INHERITED) | STEP_IS_COLLECTED | (status ? 0 : ROUND_IS_REPAIR);
+    step.row.flags = (arrived->row.flags & ROUND_INHERITED) | STEP_IS_COLLECTED | (status ? 0 : ROUND_IS_REPAIR) |
+                     (survey->is_obstructed ? STEP_IS_OBSTRUCTED : 0);
+    status = c->sources.failed ? apply_buffer_failed(c->a, &c->sources, "a list of rounds")
+                               : step_take_values(c->a, &step, buffer_bytes(&c->sources));
+    if (status)
+        return status;
     status = survey->verdict == VERDICT_RUNS
                  ? step_start(c->a, &step, parent_runs_bytes(&survey->runs))
                  : step_skip(c->a, &step, survey->verdict, survey->parent, &survey->end, &survey->execution);
@@ -310,7 +325,8 @@ static enum status find_stopped(struct collection *c, uint64_t *ret)
 static enum status skip_if_stopped(struct collection *c)
 {
     const struct step *arrived = &c->arrival->step;
-    struct survey survey = {.verdict = VERDICT_BLOCKED};
+    struct survey survey = {.verdict = VERDICT_BLOCKED, .is_obstructed = true};
+    buffer_clear(&c->sources);
     enum status status = (arrived->row.flags & ROUND_IS_MANUAL) == 0 ? find_stopped(c, &survey.parent) : STATUS_OK;
     if (status || survey.parent == 0)
         return status ? status : save_tally(c->a, c->serial, &c->tally);
@@ -318,31 +334,53 @@ static enum status skip_if_stopped(struct collection *c)
     return decide(c, &survey, arrived->row.scheduled_ms);
 }
 
-enum status collect_end(struct apply *a, const struct arrival *arrival, uint64_t serial, uint32_t parent_count)
+static enum status collect(struct collection *c, uint32_t parent_count)
 {
-    const struct step *arrived = &arrival->step;
-    struct collection c = {.a = a, .arrival = arrival, .serial = serial};
+    const struct step *arrived = &c->arrival->step;
+    const uint64_t serial = c->serial;
+    struct apply *a = c->a;
     struct link_row link;
     bool is_repaired = false;
     if ((arrived->row.flags & ROUND_IS_OLD) != 0)
         return STATUS_OK;
-    enum status status = load_tally(a, serial, &c.tally);
+    enum status status = load_tally(a, serial, &c->tally);
     if (!status)
         status = need_parent_link(a, serial, arrived->serial, &link);
     if (status || link.scheduled_ms > arrived->row.scheduled_ms)
         return status; /* a newer end of the parent has overtaken this one */
-    if (link.round != 0 && link.round == c.tally.blocked_round && id_compare(&link.of_round, &arrived->round) == 0)
-        status = repair(&c, link.on, &is_repaired);
+    if (link.round != 0 && link.round == c->tally.blocked_round && id_compare(&link.of_round, &arrived->round) == 0)
+        status = repair(c, link.on, &is_repaired);
     if (status || is_repaired)
         return status;
-    c.tally.round += c.tally.round == 0;
-    c.tally.collected += link.round != c.tally.round;
-    status = put_end(&c, link.on, c.tally.round);
-    if (!status && c.tally.collected >= parent_count && !c.tally.has_waited)
-        status = wait_for_nearer(&c);
+    c->tally.round += c->tally.round == 0;
+    c->tally.collected += link.round != c->tally.round;
+    status = put_end(c, link.on, c->tally.round);
+    if (!status && c->tally.collected >= parent_count && !c->tally.has_waited)
+        status = wait_for_nearer(c);
     if (status)
         return status;
-    if (c.tally.collected >= parent_count)
-        return complete(&c);
-    return link.round == c.tally.round ? skip_if_stopped(&c) : save_tally(a, serial, &c.tally);
+    if (c->tally.collected >= parent_count)
+        return complete(c);
+    return link.round == c->tally.round ? skip_if_stopped(c) : save_tally(a, serial, &c->tally);
+}
+
+enum status collect_end(struct apply *a, const struct arrival *arrival, uint64_t serial, uint32_t parent_count)
+{
+    struct collection c = {.a = a, .arrival = arrival, .serial = serial};
+    buffer_init(&c.sources, DEPENDS_ON_MAX * sizeof(struct source));
+    enum status status = collect(&c, parent_count);
+    buffer_deinit(&c.sources);
+    return status;
+}
+
+enum status collect_again(struct apply *a, const struct step *arrived, uint64_t serial)
+{
+    const struct link_key key = link_between(LINK_PARENT, serial, arrived->serial);
+    struct link_row link;
+    enum status status = need_parent_link(a, serial, arrived->serial, &link);
+    if (status || id_compare(&link.of_round, &arrived->round) != 0)
+        return status;
+    link.end = arrived->row.end;
+    link.execution = run_id_bytes(&arrived->row.execution);
+    return put_link(a, &key, &link);
 }

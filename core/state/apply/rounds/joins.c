@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "state/apply/rounds/offers.h"
-#include "state/apply/rounds/rounds_internal.h"
+#include "state/apply/pipelines/pipelines.h"
 #include "state/rows/members.h"
 
 /* --- decisions --- */
@@ -243,8 +243,11 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
     const struct step *arrived = &arrival->step;
     struct job_spec spec;
     struct step step;
-    bool is_apart = false;
-    enum status status = peek_spec(a, serial, &spec);
+    bool is_apart = false, is_resumed = false;
+    enum status status = resume_arrive(a, arrived, serial, &is_resumed);
+    if (status || is_resumed)
+        return status;
+    status = peek_spec(a, serial, &spec);
     if (!status && !run_status_is_failure((enum run_status)arrived->row.end.status))
         status = is_fallback(a, &spec, &is_apart);
     if (status || is_apart)
@@ -366,7 +369,9 @@ enum status follow_step(struct apply *a, const struct event_key *key, const stru
 {
     const struct id round = event->round;
     bool is_done = true;
-    enum status status = event->serial == 0 ? end_waiting(a, &round) : follow_result(a, event, times, budget, &is_done);
+    enum status status = event->serial != 0              ? follow_result(a, event, times, budget, &is_done)
+                         : event->count == ROUND_GOES_ON ? round_go_on(a, &round, budget, &is_done)
+                                                         : end_waiting(a, &round);
     if (status || !is_done)
         return status;
     status = remove_event(a, key);

@@ -7,11 +7,6 @@
 
 enum { SOURCE_DEPTH_MAX = 100 };
 
-bool spec_has_schedule(const struct job_spec *spec)
-{
-    return spec->schedule_count > 0 && strcmp(spec->schedules[0], "@manually") != 0;
-}
-
 enum status is_fallback(struct apply *a, const struct job_spec *spec, bool *ret)
 {
     const uint64_t serial = spec->serial;

@@ -2,8 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/apply/rounds/rounds_internal.h"
-#include "state/selection.h"
+#include "state/apply/pipelines/pipelines.h"
 
 /* --- the first runs of a round --- */
 
@@ -16,7 +15,18 @@ static int64_t flags_of(const struct open_run *run)
     return run->extras.round_flags | by_trigger[run->trigger] | (run->extras.no_dependents ? STEP_IS_ALONE : 0);
 }
 
-/* A replay keeps the id of a round whose rows are gone. Another replay may have begun with that id meanwhile. */
+static enum status create_round(struct apply *a, const struct id *round, const struct open_run *run, uint64_t serial)
+{
+    const char *by = texts_next(run->extras.triggered_by, NULL);
+    struct round_row row = {.first = (int64_t)serial, .trigger = run->trigger, .scheduled_ms = run->scheduled_ms};
+    (void)snprintf(row.triggered_by, sizeof row.triggered_by, "%s", by != NULL ? by : "");
+    if (run->extras.link.size == sizeof row.link)
+        memcpy(row.link, run->extras.link.data, sizeof row.link);
+    enum status status = save_round(a, round, &row);
+    return status ? status : round_add_people(a, round, run->extras.triggered_by);
+}
+
+/* A replay keeps the id of a round without rows. Another replay may have begun with that id meanwhile. */
 static enum status begin_step(struct apply *a, const struct open_run *run, uint64_t serial, uint32_t count,
                               struct step *ret)
 {
@@ -34,7 +44,19 @@ static enum status begin_step(struct apply *a, const struct open_run *run, uint6
                                  .source = (int64_t)source,
                                  .flags = flags_of(run),
                                  .open = count};
+    if (!status)
+        status = create_round(a, &ret->round, run, serial);
     return status ? status : round_count(a, &ret->round, count);
+}
+
+/* The caller saves the step. */
+static enum status begin_with_step(struct apply *a, struct open_run *first, uint64_t serial, uint32_t count,
+                                   struct step *ret)
+{
+    enum status status = begin_step(a, first, serial, count, ret);
+    first->extras.round = ret->round;
+    first->extras.round_flags |= STEP_HAS_ROW;
+    return status;
 }
 
 static void remove_node(char nodes[NODE_LIST_SIZE], const char *node)
@@ -61,19 +83,17 @@ static enum status repair(struct apply *a, struct step *step, struct open_run *f
         row->scheduled_ms = first->scheduled_ms; /* no other step keeps the old time alive */
     first->extras.round = step->round;
     first->extras.round_flags |= STEP_HAS_ROW;
-    row->flags = (row->flags & STEP_IS_COLLECTED) | flags_of(first) | ROUND_IS_REPAIR | ROUND_WAITS;
+    row->flags =
+        (row->flags & (STEP_IS_COLLECTED | STEP_IS_OBSTRUCTED)) | flags_of(first) | ROUND_IS_REPAIR | ROUND_WAITS;
     row->open = count;
     row->delay_ms = 0;
-    enum status status = save_step(a, step);
-    return status ? status : round_count(a, &step->round, count);
-}
-
-/* A stored document begins with the name, and has no `enabled`. */
-static struct bytes behind_name(struct bytes document)
-{
-    const char *comma = memchr(document.data, ',', document.size);
-    return comma != NULL ? (struct bytes){comma, document.size - (size_t)(comma - (const char *)document.data)}
-                         : document;
+    struct round_row round;
+    enum status status = need_round(a, &step->round, &round);
+    round.restarts++;
+    if (status || (status = save_round(a, &step->round, &round)) || (status = save_step(a, step)) ||
+        (status = round_add_people(a, &step->round, first->extras.triggered_by)))
+        return status;
+    return round_count(a, &step->round, count);
 }
 
 static enum status get_document(struct apply *a, enum state_table table, struct bytes key, struct bytes *ret)
@@ -85,7 +105,7 @@ static enum status get_document(struct apply *a, enum state_table table, struct 
         return status == STATUS_NOT_FOUND ? apply_missing(a, table, key) : status;
     if (job_row_decode(row, &job, a->err))
         return state_wrap_row(a->err, table, key);
-    *ret = behind_name(job.document);
+    *ret = document_behind_name(job.document);
     return STATUS_OK;
 }
 
@@ -120,41 +140,88 @@ static enum status flag_old_version(struct apply *a, const struct job_spec *spec
     return status;
 }
 
-/* Flags a replay by its age. *ret: the round that the run may repair; zero: none. */
-static enum status find_broken(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
-                               struct open_run *run, const struct id *replayed, struct id *ret)
+/* Flags a replay by its age. */
+static enum status flag_replay(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                               struct open_run *run, const struct id *replayed)
 {
     struct job_tally tally = {.runs = 0};
     enum status status = (marks->flags & MARKS_HAS_DEPENDENTS) != 0 ? load_tally(a, spec->serial, &tally) : STATUS_OK;
-    *ret = run->extras.no_dependents || run->overrides.size > 0 ? (struct id){{0}} : tally.broken_round;
-    if (status || run->trigger != TRIGGER_REPLAY)
-        return status;
-    *ret = replayed != NULL ? *replayed : (struct id){{0}};
     bool is_newest_round = replayed != NULL && id_compare(replayed, &tally.broken_round) == 0;
     if (run->scheduled_ms < marks->last_run_ms && !is_newest_round)
         run->extras.round_flags |= ROUND_IS_OLD;
-    return flag_old_version(a, spec, run);
+    return status ? status : flag_old_version(a, spec, run);
+}
+
+/* The step that a replay repeats, and whether it may repair it. NOT_FOUND: the round has no rows. */
+static enum status find_replayed(struct apply *a, uint64_t serial, const struct id *replayed, struct step *ret,
+                                 bool *ret_repairs)
+{
+    struct state_view view = apply_view(a);
+    struct round_row round;
+    enum status status = replayed != NULL ? state_get_round(&view, replayed, &round, a->err) : STATUS_NOT_FOUND;
+    if (!status)
+        status = load_step(a, replayed, serial, ret);
+    *ret_repairs = !status && step_has_result(&ret->row) && !round.is_cancelled && (ret->row.end.status != RUN_SUCCESS);
+    return status;
+}
+
+/* The step that a trigger repairs. */
+static enum status find_broken(struct apply *a, uint64_t serial, const struct open_run *run,
+                               const struct trigger_cause *cause, struct step *ret, bool *ret_repairs)
+{
+    struct state_view view = apply_view(a);
+    struct id round;
+    if (run->extras.no_dependents || run->overrides.size > 0)
+        return STATUS_OK;
+    enum status status = state_find_broken_round(&view, serial, &round, a->err);
+    if (!status)
+        status = need_step(a, &round, serial, ret);
+    if (!status)
+        status = step_fits_trigger(a, ret, cause, ret_repairs);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* A trigger or a replay. It gets rows at once if it has values that no run carries. A replay that repairs nothing takes
+ * the outputs of the round that it repeats. */
+static enum status begin_asked(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                               struct open_run *first, uint32_t count, const struct id *replayed)
+{
+    struct trigger_cause cause;
+    struct step step;
+    bool repairs = false, takes_values = false;
+    (void)take_trigger_cause(&a->own, &cause); /* the caller has checked it */
+    first->extras.params = cause.params;
+    first->extras.triggered_by = texts_one(a->origin.principal);
+    enum status status = first->trigger == TRIGGER_REPLAY
+                             ? flag_replay(a, spec, marks, first, replayed)
+                             : find_broken(a, spec->serial, first, &cause, &step, &repairs);
+    if (!status && first->trigger == TRIGGER_REPLAY && replayed != NULL) {
+        status = find_replayed(a, spec->serial, replayed, &step, &repairs);
+        takes_values = !status && !repairs;
+        if (status == STATUS_NOT_FOUND) {
+            first->extras.round = *replayed;
+            status = STATUS_OK;
+        }
+    }
+    if (status || !(repairs || takes_values || first->pinned || cause.outputs.size > 0))
+        return status;
+    status = repairs ? repair(a, &step, first, count) : begin_with_step(a, first, spec->serial, count, &step);
+    if (!status && takes_values && !(status = round_copy_people(a, &step.round, replayed)))
+        status = step_take_values(a, &step, (struct bytes){&(struct source){0, *replayed}, sizeof(struct source)});
+    if (!status)
+        status = round_give_outputs(a, &step.round, cause.outputs);
+    return status ? status : save_step(a, &step);
 }
 
 enum status round_begin(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
                         struct open_run *first, uint32_t count, const struct id *replayed)
 {
-    struct id broken = {{0}};
     struct step step;
-    bool is_asked_for = first->trigger == TRIGGER_MANUAL || first->trigger == TRIGGER_REPLAY;
-    enum status status = is_asked_for ? find_broken(a, spec, marks, first, replayed, &broken) : STATUS_OK;
-    if (!status && !id_is_zero(&broken)) {
-        status = load_step(a, &broken, spec->serial, &step);
-        if (!status && step_has_result(&step.row) && step.row.end.status != RUN_SUCCESS)
-            return repair(a, &step, first, count);
-        if (status == STATUS_NOT_FOUND && replayed != NULL)
-            first->extras.round = *replayed;
-    }
-    if ((status && status != STATUS_NOT_FOUND) || !first->pinned)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* a single run gets its step when it ends */
-    status = begin_step(a, first, spec->serial, count, &step);
-    first->extras.round = step.round;
-    first->extras.round_flags |= STEP_HAS_ROW;
+    if (first->trigger == TRIGGER_MANUAL || first->trigger == TRIGGER_REPLAY)
+        return begin_asked(a, spec, marks, first, count, replayed);
+    if (!first->pinned)
+        return STATUS_OK;
+    enum status status = begin_with_step(a, first, spec->serial, count, &step);
     return status ? status : save_step(a, &step);
 }
 
@@ -172,6 +239,45 @@ enum status round_join(struct apply *a, const struct job_spec *spec, const struc
     return status;
 }
 
+/* --- each new run --- */
+
+static bool starts_dependents(const struct job_marks *marks, const struct open_run *run)
+{
+    return (marks->flags & MARKS_HAS_DEPENDENTS) != 0 && !run->extras.no_dependents;
+}
+
+/* The caller saves the step. */
+static enum status note_run(struct apply *a, struct step *step, const struct open_run *run)
+{
+    step->row.newest_run = run->execution;
+    step->row.job_version = run->overrides.size > 0 ? 0 : run->job_version;
+    return run->extras.params.size == 0 ? STATUS_OK
+                                        : round_put_values(a, ROUND_KEY_PARAMS, &step->round, step->serial,
+                                                           &(struct values_row){.list = run->extras.params});
+}
+
+/* Pings and the reports of agents change a run while it is open, so these get their step when they end. */
+enum status round_admit(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                        struct open_run *run)
+{
+    const bool starts = starts_dependents(marks, run), had_step = (run->extras.round_flags & STEP_HAS_ROW) != 0;
+    const bool has_step = had_step || (starts && spec->rules.ping_grace_ms == 0 && !spec->rules.is_autonomous &&
+                                       (marks->flags & MARKS_HAS_COPIES) == 0);
+    struct step step;
+    if (!a->is_level_3)
+        return STATUS_OK;
+    enum status status = had_step   ? need_step(a, run_round(run), spec->serial, &step)
+                         : has_step ? begin_with_step(a, run, spec->serial, 1, &step)
+                                    : STATUS_OK;
+    if (!status)
+        status = run_fill_params(a, spec, has_step ? &step : NULL, run);
+    if (!status && spec->rules.approval_role != 0)
+        status = run_fill_askers(a, run);
+    if (status || !has_step || (status = note_run(a, &step, run)) || (status = save_step(a, &step)))
+        return status;
+    return starts && step.row.origin == (int64_t)step.serial ? round_list(a, &step.round) : STATUS_OK;
+}
+
 /* --- the runs of later steps --- */
 
 enum status round_continue(struct apply *a, const struct event_row *start, uint32_t count, struct run_extras *extras)
@@ -181,7 +287,9 @@ enum status round_continue(struct apply *a, const struct event_row *start, uint3
     if (status)
         return status;
     extras->round = step.round;
-    extras->round_flags = (step.row.flags & ROUND_INHERITED) | STEP_HAS_ROW;
+    extras->round_flags = (step.row.flags & ROUND_INHERITED) | STEP_HAS_ROW |
+                          ((step.row.flags & STEP_IS_FORCED) != 0 ? STEP_IS_RESUMED : 0);
+    extras->no_dependents = (step.row.flags & STEP_IS_ALONE) != 0;
     if (count == 1)
         return STATUS_OK;
     step.row.open += count - 1; /* the start counts as the first */
@@ -214,7 +322,13 @@ static void take_end(struct step_row *step, const struct open_run *run, const st
         if (size + strlen(run->node) + sizeof " " <= sizeof step->nodes)
             (void)snprintf(step->nodes + size, sizeof step->nodes - size, "%s ", run->node);
     }
-    if (so_far != RUN_PENDING && run_status_combine(so_far, status) == so_far)
+    if (run->started_ms != 0 && (step->started_ms == 0 || run->started_ms < step->started_ms))
+        step->started_ms = run->started_ms;
+    if (result->completed_ms > step->completed_ms)
+        step->completed_ms = result->completed_ms;
+    const bool has_more =
+        status == RUN_SUCCESS && step->end.reason == REASON_SKIPS_REST; /* only all runs skip the rest */
+    if (so_far != RUN_PENDING && run_status_combine(so_far, status) == so_far && !has_more)
         return;
     struct step_end blocked_by = step->end;
     step->end = result->end;
@@ -228,23 +342,29 @@ static void take_end(struct step_row *step, const struct open_run *run, const st
     (void)snprintf(step->error, sizeof step->error, "%s", result->error);
 }
 
-/* The round keeps its rows if the run did not succeed, and its place in a backfill if steps follow. */
+/* The round keeps its place in a backfill if steps follow. The outputs of an earlier result of the step are void. */
 static enum status note_in_round(struct apply *a, const struct step *step, const struct open_run *run,
-                                 const struct job_marks *marks, enum run_status ended)
+                                 const struct job_marks *marks, const struct run_end *end)
 {
     struct round_row round;
     bool holds_backfill = run->trigger == TRIGGER_BACKFILL && run->phase != 0 && run->extras.backfill.size == ID_SIZE &&
                           (marks->flags & MARKS_HAS_DEPENDENTS) != 0;
-    if (ended == RUN_SUCCESS && !holds_backfill)
-        return STATUS_OK;
-    enum status status = load_round(a, &step->round, &round);
-    round.is_kept |= ended != RUN_SUCCESS;
+    enum status status = need_round(a, &step->round, &round);
+    round.runs++;
+    round.is_kept |= end->status != RUN_SUCCESS;
+    if (run->started_ms != 0 && (round.started_ms == 0 || run->started_ms < round.started_ms))
+        round.started_ms = run->started_ms;
     if (!status && holds_backfill && id_is_zero(&round.backfill)) {
         memcpy(round.backfill.bytes, run->extras.backfill.data, ID_SIZE);
         round.backfill_serial = (int64_t)run->serial;
         status = hold_backfill(a, run->serial, &round.backfill, true);
     }
-    return status ? status : save_round(a, &step->round, &round);
+    if (!status)
+        status = save_round(a, &step->round, &round);
+    if (status || (end->outputs.size == 0 && (round.value_bytes == 0 || step->row.end.status != RUN_PENDING)))
+        return status;
+    return round_put_values(a, ROUND_KEY_OUTPUTS, &step->round, step->serial,
+                            &(struct values_row){.list = end->outputs});
 }
 
 /* Before anything that can end other runs, because `run` borrows from a buffer that they use. */
@@ -262,8 +382,10 @@ static enum status end_in_step(struct apply *a, const struct open_run *run, stru
     struct step step;
     enum status status = (result->flags & STEP_HAS_ROW) != 0 ? need_step(a, run_round(run), run->serial, &step)
                                                              : begin_step(a, run, run->serial, 1, &step);
+    if (!status && (result->flags & STEP_HAS_ROW) == 0)
+        status = note_run(a, &step, run);
     if (!status)
-        status = note_in_round(a, &step, run, marks, end->status);
+        status = note_in_round(a, &step, run, marks, end);
     if (!status)
         status = release_run(a, run, end);
     if (status)
@@ -307,7 +429,7 @@ enum status round_end_run(struct apply *a, const struct open_run *run, struct jo
                                 .error = run_error(run, end),
                                 .nodes = "",
                                 .is_message = run->trigger == TRIGGER_NOTIFICATION};
-    if (has_step || ((marks->flags & MARKS_HAS_DEPENDENTS) != 0 && !run->extras.no_dependents))
+    if (has_step || starts_dependents(marks, run))
         return end_in_step(a, run, marks, end, &result);
     status = release_run(a, run, end);
     return status ? status : count_job_result(a, run->serial, marks, &result);
@@ -331,5 +453,7 @@ enum status round_drop(struct apply *a, uint64_t serial, struct job_marks *marks
                                 .origin = (int64_t)serial,
                                 .source = (int64_t)serial,
                                 .end = step_end_of(serial, RUN_SKIPPED, range->reason)}};
-    return step_settle(a, &step, marks);
+    const struct open_run due = {.trigger = TRIGGER_SCHEDULE, .scheduled_ms = range->last_ms};
+    enum status status = create_round(a, &step.round, &due, serial);
+    return status ? status : step_settle(a, &step, marks);
 }

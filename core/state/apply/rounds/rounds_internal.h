@@ -6,6 +6,7 @@
 #include "state/apply/apply_internal.h"
 #include "state/rows/alerts.h"
 #include "state/rows/rounds.h"
+#include "state/selection.h"
 
 /* The id of a run as a field of a row; empty for a zero id. */
 static inline struct bytes run_id_bytes(const struct id *execution)
@@ -23,10 +24,14 @@ struct step {
 /* NOT_FOUND: there is none, and *ret is an empty step with this key. */
 must_use enum status load_step(struct apply *a, const struct id *round, uint64_t serial, struct step *ret);
 must_use enum status need_step(struct apply *a, const struct id *round, uint64_t serial, struct step *ret);
-must_use enum status save_step(struct apply *a, const struct step *step);
+/* Also counts the step in its round, which must exist. */
+must_use enum status save_step(struct apply *a, struct step *step);
 /* NOT_FOUND: there is none, and *ret is zero. */
 must_use enum status load_round(struct apply *a, const struct id *round, struct round_row *ret);
+must_use enum status need_round(struct apply *a, const struct id *round, struct round_row *ret);
 must_use enum status save_round(struct apply *a, const struct id *round, const struct round_row *row);
+/* Makes a round that has only its first step one that lists show. */
+must_use enum status round_list(struct apply *a, const struct id *round);
 /* Counts open runs and events. The round ends at 0, so count what follows before what has ended. */
 must_use enum status round_count(struct apply *a, const struct id *round, int64_t change);
 /* The caller saves the step. */
@@ -39,9 +44,7 @@ must_use enum status step_settle(struct apply *a, struct step *step, struct job_
 must_use enum status step_settle_stored(struct apply *a, struct step *step);
 /* Saves the step, and leaves the count of one of its runs to an event DEPENDENTS with the count STEP_ENDS. */
 enum { STEP_ENDS = -1 };
-must_use enum status step_end_later(struct apply *a, const struct step *step);
-/* Retention deletes a run of this round that did not succeed. */
-must_use enum status round_expire(struct apply *a, const struct id *round);
+must_use enum status step_end_later(struct apply *a, struct step *step);
 must_use enum status rounds_restore(struct apply *a);
 
 /* --- rounds.c: runs in rounds --- */
@@ -62,6 +65,10 @@ must_use enum status round_join(struct apply *a, const struct job_spec *spec, co
 /* The same for the runs that answer the START event of a step. */
 must_use enum status round_continue(struct apply *a, const struct event_row *start, uint32_t count,
                                     struct run_extras *extras);
+/* For each new run, before its row is written: gives it its parameters, and begins the round if dependents will
+ * follow. The run borrows from state->params and state->people afterwards. */
+must_use enum status round_admit(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                                 struct open_run *run);
 /* A START event gets no run: REASON_CALENDAR or REASON_DISABLED. */
 must_use enum status round_pass_over(struct apply *a, const struct event_row *start, enum reason reason);
 must_use enum status round_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
@@ -97,12 +104,18 @@ must_use enum status step_skip(struct apply *a, struct step *step, enum step_ver
 
 must_use enum status collect_end(struct apply *a, const struct arrival *arrival, uint64_t serial,
                                  uint32_t parent_count);
+/* A resume has repeated a parent of a join that was decided in this round: replaces the end that the join has of it. */
+must_use enum status collect_again(struct apply *a, const struct step *arrived, uint64_t serial);
+
+/* --- state/apply/runs.c --- */
+
+/* Ends the run, or asks its node or its hosts to. */
+must_use enum status cancel_open_run(struct apply *a, struct open_run *run, enum reason reason);
 
 /* --- reach.c --- */
 
 /* Whether the round of `from` gets to the job: through any parent of an `any` job, through all parents of others. */
 must_use enum status round_reaches(struct apply *a, const struct step *from, uint64_t serial, bool *ret);
-bool spec_has_schedule(const struct job_spec *spec);
 /* A job with a schedule that also runs when its one parent fails. It belongs to the parent's round only then, so that
  * joins below it otherwise collect its scheduled runs. */
 must_use enum status is_fallback(struct apply *a, const struct job_spec *spec, bool *ret);

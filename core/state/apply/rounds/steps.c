@@ -1,7 +1,7 @@
 /* The rows of a round and its steps, the result of a step, and the end of the round. */
 #include <string.h>
 
-#include "state/apply/rounds/rounds_internal.h"
+#include "state/apply/pipelines/pipelines.h"
 
 /* --- rows --- */
 
@@ -23,11 +23,35 @@ enum status need_step(struct apply *a, const struct id *round, uint64_t serial, 
     return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(key)) : status;
 }
 
-enum status save_step(struct apply *a, const struct step *step)
+static enum status put_listed(struct apply *a, const struct id *round, uint64_t serial)
+{
+    static const uint8_t format = ROW_FORMAT;
+    const struct round_key key = round_key(ROUND_KEY_LISTED, round, serial);
+    return apply_put(a, STATE_ROUNDS, KEY_BYTES(key), (struct bytes){&format, 1});
+}
+
+static enum status count_step(struct apply *a, struct step *step, int counted)
+{
+    struct round_row round;
+    enum status status = need_round(a, &step->round, &round);
+    if (status)
+        return status;
+    if (step->row.counted != 0)
+        round.counts[step->row.counted - 1]--;
+    else if (round.is_listed)
+        status = put_listed(a, &step->round, step->serial);
+    round.counts[counted - 1]++;
+    step->row.counted = counted;
+    return status ? status : save_round(a, &step->round, &round);
+}
+
+enum status save_step(struct apply *a, struct step *step)
 {
     struct round_key key = round_key_step(&step->round, step->serial);
+    const int counted = 1 + step_status(&step->row);
+    enum status status = counted != step->row.counted ? count_step(a, step, counted) : STATUS_OK;
     step_row_encode(&step->row, apply_new_row(a));
-    return apply_put_row(a, STATE_ROUNDS, KEY_BYTES(key));
+    return status ? status : apply_put_row(a, STATE_ROUNDS, KEY_BYTES(key));
 }
 
 enum status load_round(struct apply *a, const struct id *round, struct round_row *ret)
@@ -48,22 +72,57 @@ enum status save_round(struct apply *a, const struct id *round, const struct rou
     return apply_put_row(a, STATE_ROUNDS, KEY_BYTES(key));
 }
 
-static enum status delete_round(struct apply *a, const struct id *round)
+enum status need_round(struct apply *a, const struct id *round, struct round_row *ret)
 {
-    struct round_key from = round_key_step(round, 0), to = round_key_step(round, UINT64_MAX);
-    return apply_delete_range(a, STATE_ROUNDS, KEY_BYTES(from), KEY_BYTES(to));
+    struct round_key key = round_key_step(round, 0);
+    enum status status = load_round(a, round, ret);
+    return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(key)) : status;
+}
+
+static enum status publish_round(struct apply *a, const struct id *round, const struct round_row *row)
+{
+    if (!row->is_listed)
+        return STATUS_OK;
+    struct state_change *change = state_changes_add(a->changes, CHANGE_ROUND, (uint64_t)row->first);
+    if (change == NULL)
+        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
+    change->execution = *round;
+    change->status = round_status(row);
+    return STATUS_OK;
+}
+
+enum status round_list(struct apply *a, const struct id *round)
+{
+    struct round_row row;
+    enum status status = need_round(a, round, &row);
+    if (status || row.is_listed)
+        return status;
+    row.is_listed = 1;
+    if ((status = put_listed(a, round, 0)) || (status = put_listed(a, round, (uint64_t)row.first)) ||
+        (status = save_round(a, round, &row)))
+        return status;
+    return row.active > 0 ? publish_round(a, round, &row) : STATUS_OK;
 }
 
 /* --- the end of a round --- */
+
+enum { STEP_CHARGE_BYTES = 256 }; /* about the rows of a step */
 
 static enum status end_round(struct apply *a, const struct id *round, struct round_row *row)
 {
     enum status status = STATUS_OK;
     if (!id_is_zero(&row->backfill))
         status = hold_backfill(a, (uint64_t)row->backfill_serial, &row->backfill, false);
-    if (status || !row->is_kept)
-        return status ? status : delete_round(a, round);
-    return save_round(a, round, &(struct round_row){.is_kept = 1});
+    if (status || row->runs == 0 || !(row->is_kept || row->is_listed))
+        return status ? status : round_delete(a, round, row);
+    const int64_t bytes = (1 + round_step_count(row)) * STEP_CHARGE_BYTES + row->value_bytes;
+    a->state->work.executions_bytes += (uint64_t)(bytes - row->charged_bytes);
+    row->charged_bytes = bytes;
+    row->active = row->is_restored = row->is_cancelled = row->cancel_cursor = row->backfill_serial = 0;
+    row->backfill = (struct id){{0}};
+    row->completed_ms = a->wall_ms > row->started_ms ? a->wall_ms : row->started_ms;
+    status = save_round(a, round, row);
+    return status ? status : publish_round(a, round, row);
 }
 
 /* A step that still waits when nothing else is left waits in vain: its parent was unlinked or deleted. An event without
@@ -71,10 +130,13 @@ static enum status end_round(struct apply *a, const struct id *round, struct rou
 enum status round_count(struct apply *a, const struct id *round, int64_t change)
 {
     struct round_row row;
-    enum status status = load_round(a, round, &row);
-    if (status && status != STATUS_NOT_FOUND)
-        return status;
+    enum status status = need_round(a, round, &row);
     row.active += change;
+    if (!status && row.completed_ms != 0)
+        status = publish_round(a, round, &row); /* it is open again */
+    if (status)
+        return status;
+    row.completed_ms = 0;
     if (row.active <= 0 && row.waiting == 0)
         return end_round(a, round, &row);
     if (row.active > 0)
@@ -83,16 +145,6 @@ enum status round_count(struct apply *a, const struct id *round, int64_t change)
     status = save_round(a, round, &row);
     return status ? status
                   : add_event(a, &(struct event_row){.kind = EVENT_DEPENDENTS, .at_ms = a->wall_ms, .round = *round});
-}
-
-enum status round_expire(struct apply *a, const struct id *round)
-{
-    struct round_row row;
-    enum status status = load_round(a, round, &row);
-    if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    row.is_kept = 0;
-    return row.active > 0 ? save_round(a, round, &row) : delete_round(a, round);
 }
 
 static enum status restore_round(struct apply *a, struct bytes key)
@@ -142,6 +194,7 @@ void step_reopen(struct step_row *step)
     step->end = (struct step_end){.status = RUN_PENDING};
     step->execution = (struct id){{0}};
     step->error[0] = step->nodes[0] = '\0';
+    step->started_ms = step->completed_ms = step->attempts = 0;
 }
 
 /* Remembers the job's newest round while the job has no success in it, so that a trigger can repair it. */
@@ -170,6 +223,8 @@ static enum status announce(struct apply *a, const struct step *step)
                               .round = step->round,
                               .source = step->row.source};
     enum status status = note_newest(a, step);
+    if (!status && step->row.origin == (int64_t)step->serial)
+        status = round_list(a, &step->round);
     if (!status)
         status = add_event(a, &event);
     return status ? status : round_count(a, &step->round, 1);
@@ -186,7 +241,11 @@ enum status step_settle(struct apply *a, struct step *step, struct job_marks *ma
     enum status status = save_step(a, step);
     if (!status && is_announced)
         status = announce(a, step);
-    if (status || id_is_zero(&row->execution))
+    if (!status && run_status_is_failure((enum run_status)row->end.status) && (row->flags & ROUND_IS_OLD) == 0 &&
+        !marks->deleted &&
+        (is_announced || (row->flags & ROUND_IS_REPAIR) != 0 || (marks->flags & MARKS_HAS_MORE) != 0))
+        status = round_note_failure(a, step->serial, &step->round);
+    if (status || id_is_zero(&row->execution) || row->end.reason == REASON_MARKED_DONE)
         return status;
     struct job_result result = {.end = row->end,
                                 .flags = row->flags,
@@ -211,7 +270,7 @@ enum status step_settle_stored(struct apply *a, struct step *step)
     return status || marks.deleted || id_is_zero(&step->row.execution) ? status : save_marks(a, step->serial, &marks);
 }
 
-enum status step_end_later(struct apply *a, const struct step *step)
+enum status step_end_later(struct apply *a, struct step *step)
 {
     struct event_row event = {.kind = EVENT_DEPENDENTS,
                               .serial = (int64_t)step->serial,

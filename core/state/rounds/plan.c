@@ -1,0 +1,380 @@
+/* The plan of a resume: the steps that it begins with, and all that are below them. */
+#include <stdlib.h>
+
+#include "base/map.h"
+#include "state/rounds/resume.h"
+#include "state/selection.h"
+#include "state/state_internal.h"
+
+enum { LINKS_READ_MAX = 20 * RESUME_STEPS_MAX };
+
+struct node {
+    struct resume_step planned;
+    struct step_end end;
+    int64_t flags;
+    int status;        /* step_status */
+    bool has_step;     /* false: a job that the round has not reached */
+    uint64_t cursor;   /* without a step: the parent up to which all are in the round */
+    struct node *next; /* in the queue */
+};
+
+struct planner {
+    struct state_view *view;
+    const struct round *round;
+    struct error *err;
+    struct map by_serial;
+    struct node *nodes; /* RESUME_STEPS_MAX */
+    uint32_t count, links_read;
+    struct node *first, *last; /* the queue: all whose action is not KEEP */
+    struct buffer document;
+};
+
+static struct node *find(const struct planner *p, uint64_t serial)
+{
+    return map_get(&p->by_serial, &serial, sizeof serial);
+}
+
+static enum status too_large(const struct planner *p)
+{
+    return error_set(p->err, STATUS_TOO_MANY,
+                     "the round is too large for a resume: at most %d steps and %d dependencies", RESUME_STEPS_MAX,
+                     LINKS_READ_MAX / 2);
+}
+
+static enum status find_or_add(struct planner *p, uint64_t serial, struct node **ret)
+{
+    if ((*ret = find(p, serial)) != NULL)
+        return STATUS_OK;
+    if (p->count == RESUME_STEPS_MAX)
+        return too_large(p);
+    struct node *node = *ret = &p->nodes[p->count++];
+    *node = (struct node){.planned.serial = serial};
+    return map_put(&p->by_serial, &node->planned.serial, sizeof serial, node, NULL)
+               ? error_set(p->err, STATUS_NO_MEMORY, "out of memory for the plan of a resume")
+               : STATUS_OK;
+}
+
+static enum status refuse(const struct planner *p, enum status status, uint64_t serial, const char *why)
+{
+    struct job_label label;
+    state_get_label(p->view, serial, &label);
+    job_label_deinit(&label);
+    return error_set(p->err, status, "the job %s %s", label.name, why);
+}
+
+static void set_action(struct planner *p, struct node *node, enum resume_action action)
+{
+    if (node->planned.action == RESUME_KEEP) {
+        *(p->last != NULL ? &p->last->next : &p->first) = node;
+        p->last = node;
+    }
+    node->planned.action = action;
+}
+
+/* --- links --- */
+
+struct link {
+    struct link_key key;
+    uint64_t other; /* 0: before the first one */
+    struct link_row row;
+    enum status status;
+    struct error *err;
+};
+
+static bool take_link(void *arg, struct bytes key, struct bytes row)
+{
+    struct link *link = arg;
+    if (key.size == link->key.size && memcmp(key.data, link->key.bytes, 1 + SERIAL_KEY_SIZE) == 0) {
+        link->other = load_be64((const uint8_t *)key.data + 1 + SERIAL_KEY_SIZE);
+        link->status = link_row_decode(row, &link->row, link->err);
+    }
+    return false;
+}
+
+/* NOT_FOUND: there is no further one. */
+static enum status next_link(struct planner *p, enum link_kind kind, uint64_t from, struct link *link)
+{
+    *link = (struct link){.key = link_between(kind, from, link->other + 1), .status = STATUS_NOT_FOUND, .err = p->err};
+    if (++p->links_read > LINKS_READ_MAX)
+        return too_large(p);
+    enum status status = state_walk_table(p->view, STATE_LINKS, (struct bytes){link->key.bytes, link->key.size}, false,
+                                          take_link, link, p->err);
+    return status ? status : link->status;
+}
+
+static enum status or_end(enum status status)
+{
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- the steps --- */
+
+/* A rename, and disabling and enabling, make versions that do the same. */
+static enum status find_change(struct planner *p, const struct step_row *step, struct resume_step *planned)
+{
+    struct job_spec spec;
+    struct job_row job;
+    struct bytes old;
+    enum status status =
+        id_is_zero(&step->newest_run) ? STATUS_NOT_FOUND : state_get_spec(p->view, planned->serial, &spec, p->err);
+    if (status || step->job_version == spec.version)
+        return or_end(status);
+    planned->is_changed = true;
+    status = state_get_version(p->view, planned->serial, (uint32_t)step->job_version, &old, p->err);
+    if (status)
+        return or_end(status);
+    buffer_clear(&p->document);
+    buffer_append(&p->document, old.data, old.size);
+    status = state_get_job(p->view, &spec.id, &job, p->err);
+    if (!status && !p->document.failed)
+        planned->is_changed =
+            !texts_equal(document_behind_name(buffer_bytes(&p->document)), document_behind_name(job.document));
+    return status;
+}
+
+static enum status read_steps(struct planner *p)
+{
+    struct step_row step;
+    struct node *node;
+    enum status status = STATUS_OK;
+    for (uint64_t serial = 0; !status &&
+                              !(status = state_next_step(p->view, p->round, serial, &serial, &step, p->err)) &&
+                              !(status = find_or_add(p, serial, &node));) {
+        node->has_step = true;
+        node->end = step.end;
+        node->flags = step.flags;
+        node->status = step_status(&step);
+        status = find_change(p, &step, &node->planned);
+    }
+    return or_end(status);
+}
+
+static bool has_result(const struct node *node)
+{
+    return node->status != RUN_PENDING && node->status != STEP_WAITING;
+}
+
+/* --- where it begins --- */
+
+static enum status plan_named(struct planner *p, uint64_t serial, enum resume_action action)
+{
+    struct node *node = find(p, serial);
+    if (node == NULL)
+        return refuse(p, STATUS_INVALID, serial, "has no step in this round");
+    if (!has_result(node))
+        return refuse(p, STATUS_CONFLICT, serial, "has not ended in this round; wait for it, or cancel the round");
+    if (node->planned.action == RESUME_MARK_DONE)
+        return refuse(p, STATUS_INVALID, serial, "is marked as done, and named a second time");
+    if (action == RESUME_MARK_DONE && node->status == RUN_SUCCESS && node->end.reason != REASON_MARKED_DONE)
+        return refuse(p, STATUS_INVALID, serial, "has succeeded in this round, so it cannot be marked as done");
+    set_action(p, node, action);
+    return STATUS_OK;
+}
+
+/* Whether a parent, as the job has them now, explains why the step was skipped. */
+static enum status is_blocked(struct planner *p, const struct node *node, bool *ret)
+{
+    struct link link = {.other = 0};
+    enum status status = STATUS_OK;
+    *ret = (node->flags & STEP_IS_COLLECTED) != 0;
+    while (!*ret && !(status = next_link(p, LINK_PARENT, node->planned.serial, &link))) {
+        const struct node *parent = find(p, link.other);
+        *ret = parent != NULL &&
+               (!has_result(parent) || step_verdict((enum link_on)link.row.on, &parent->end) == VERDICT_BLOCKED);
+    }
+    return or_end(status);
+}
+
+static enum status plan_if_broken(struct planner *p, struct node *node)
+{
+    struct job_spec spec;
+    bool stays = false;
+    if (node->planned.action != RESUME_KEEP || !has_result(node) || node->status == RUN_SUCCESS ||
+        node->status == STEP_NOT_PLANNED)
+        return STATUS_OK;
+    enum status status = node->end.reason == REASON_PARENT ? is_blocked(p, node, &stays) : STATUS_OK;
+    if (status || stays || (status = state_get_spec(p->view, node->planned.serial, &spec, p->err)))
+        return or_end(status);
+    if (spec.enabled || run_status_is_failure((enum run_status)node->status) || node->end.reason == REASON_USER)
+        set_action(p, node, RESUME_RUN);
+    return STATUS_OK;
+}
+
+static enum status plan_beginning(struct planner *p, const struct resume_request *request)
+{
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < request->mark_count && !status; i++)
+        status = plan_named(p, request->marks[i].serial, RESUME_MARK_DONE);
+    for (uint32_t i = 0; i < request->from_count && !status; i++)
+        status = plan_named(p, request->from[i], RESUME_RUN);
+    for (uint32_t i = 0; i < p->count && request->from_count == 0 && !status; i++)
+        status = plan_if_broken(p, &p->nodes[i]);
+    if (status || p->first != NULL)
+        return status;
+    return error_set(p->err, STATUS_CONFLICT, "%s",
+                     p->round->row.active > 0 ? "the round is open, and no step has failed yet"
+                                              : "no step of the round is left to repeat; name one to resume from");
+}
+
+/* --- what follows --- */
+
+static bool is_in_round(const struct node *node)
+{
+    return node != NULL && (node->has_step || node->planned.action != RESUME_KEEP);
+}
+
+/* A job without a step follows if all its parents are in the round, or one of a job with `any`. A job with a schedule
+ * that waits for a failure joins the round only when that comes. `above`: a parent that is repeated; 0: none. */
+static enum status plan_unreached(struct planner *p, struct node *node, uint64_t above)
+{
+    const bool is_below = above != 0;
+    const uint64_t serial = node->planned.serial;
+    struct link link = {.other = node->cursor};
+    struct job_spec spec;
+    struct job_tally tally;
+    enum status status = state_get_spec(p->view, serial, &spec, p->err);
+    if (status || spec.rules.depends_count == 0)
+        return status;
+    const bool is_scheduled = spec.rules.depends_count == 1 && spec_has_schedule(&spec);
+    while (!(is_below && spec.rules.depends_any && !is_scheduled) &&
+           !(status = next_link(p, LINK_PARENT, serial, &link)) && is_in_round(find(p, link.other)) &&
+           !(is_scheduled && link.row.on == LINK_ON_FAILED))
+        node->cursor = link.other;
+    if (status == STATUS_NOT_FOUND || (!status && link.other == node->cursor)) {
+        node->planned.is_elsewhere = false;
+        set_action(p, node, RESUME_FOLLOW);
+    } else if (!status && is_below && !(status = state_get_tally(p->view, serial, &tally, p->err))) {
+        link.other = above - 1;
+        status = next_link(p, LINK_PARENT, serial, &link);
+        node->planned.is_elsewhere |= tally.blocked_round != 0 && link.row.round == tally.blocked_round &&
+                                      id_compare(&link.row.of_round, &p->round->id) == 0;
+    }
+    return or_end(status);
+}
+
+static enum status plan_children(struct planner *p, const struct node *node)
+{
+    struct link link = {.other = 0};
+    struct node *child;
+    enum status status = STATUS_OK;
+    while (!status && !(status = next_link(p, LINK_CHILD, node->planned.serial, &link)) &&
+           !(status = find_or_add(p, link.other, &child))) {
+        if (!is_in_round(child))
+            status = plan_unreached(p, child, node->planned.serial);
+        else if (child->planned.action != RESUME_MARK_DONE)
+            set_action(p, child, RESUME_FOLLOW);
+    }
+    return or_end(status);
+}
+
+/* A job that was put between two steps since the round has ended. */
+static enum status plan_new_parents(struct planner *p, const struct node *node)
+{
+    struct link link = {.other = 0};
+    struct node *parent;
+    enum status status = STATUS_OK;
+    while (!status && !(status = next_link(p, LINK_PARENT, node->planned.serial, &link)) &&
+           !(status = find_or_add(p, link.other, &parent)))
+        status = is_in_round(parent) ? STATUS_OK : plan_unreached(p, parent, 0);
+    return or_end(status);
+}
+
+/* A run that was asked to start no dependents starts none now. */
+static bool is_alone(const struct planner *p)
+{
+    return p->round->is_single || (round_step_count(&p->round->row) == 1 && (p->nodes[0].flags & STEP_IS_ALONE) != 0);
+}
+
+static enum status plan_rest(struct planner *p)
+{
+    enum status status = STATUS_OK;
+    for (const struct node *node = p->first; node != NULL && !status && !is_alone(p); node = node->next) {
+        if (node->has_step && node->status == RUN_PENDING)
+            return refuse(p, STATUS_CONFLICT, node->planned.serial,
+                          "would be repeated, but has not ended in this round; wait for it, or cancel the round");
+        status = plan_children(p, node);
+        if (!status && p->round->row.active == 0 && (node->flags & STEP_IS_COLLECTED) == 0)
+            status = plan_new_parents(p, node);
+    }
+    return status;
+}
+
+static enum status check_runs(const struct planner *p)
+{
+    struct job_spec spec;
+    enum status status = STATUS_OK;
+    for (const struct node *node = p->first; node != NULL && !status; node = node->next)
+        if (node->planned.action == RESUME_RUN &&
+            !(status = state_get_spec(p->view, node->planned.serial, &spec, p->err)) &&
+            (spec.rules.ping_grace_ms > 0 || spec.rules.tells != 0 || p->round->row.trigger == TRIGGER_CALL))
+            return refuse(p, STATUS_CONFLICT, node->planned.serial,
+                          spec.rules.ping_grace_ms > 0 ? "runs elsewhere, so Chronos cannot repeat it; mark it as done"
+                                                       : "ran for a call or a message, which a resume cannot repeat");
+    return or_end(status);
+}
+
+/* --- the result --- */
+
+static int compare_steps(const void *a, const void *b)
+{
+    const uint64_t left = ((const struct resume_step *)a)->serial, right = ((const struct resume_step *)b)->serial;
+    return (left > right) - (left < right);
+}
+
+static enum status list_steps(const struct planner *p, struct resume_plan *ret)
+{
+    *ret = (struct resume_plan){.steps = malloc((p->count + 1) * sizeof *ret->steps)};
+    if (ret->steps == NULL)
+        return error_set(p->err, STATUS_NO_MEMORY, "out of memory for the plan of a resume");
+    for (const struct node *node = p->nodes; node < p->nodes + p->count; node++) {
+        ret->steps[ret->count] = node->planned;
+        if (node->planned.is_elsewhere)
+            ret->steps[ret->count].action = RESUME_FOLLOW;
+        ret->count += is_in_round(node) || node->planned.is_elsewhere;
+    }
+    qsort(ret->steps, ret->count, sizeof *ret->steps, compare_steps);
+    return STATUS_OK;
+}
+
+bool round_is_busy(const struct round *round)
+{
+    const struct round_row *row = &round->row;
+    return row->active > 0 &&
+           (round->is_single || row->is_cancelled || row->is_restored || row->work != ROUND_WORK_NONE);
+}
+
+enum status resume_plan_init(struct resume_plan *ret, struct state_view *view, const struct round *round,
+                             const struct resume_request *request, struct error *err)
+{
+    struct planner p = {.view = view, .round = round, .err = err};
+    if (round->row.lost_parts)
+        return error_set(err, STATUS_CONFLICT,
+                         "retention has deleted runs of this round; trigger or replay its jobs instead");
+    if (round_is_busy(round))
+        return error_set(err, STATUS_CONFLICT, "the round is still open; wait until it has ended");
+    if (request->mark_count > RESUME_MARKS_MAX)
+        return error_set(err, STATUS_TOO_MANY, "a resume marks at most %d steps as done", RESUME_MARKS_MAX);
+    if ((p.nodes = malloc(RESUME_STEPS_MAX * sizeof *p.nodes)) == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory for the plan of a resume");
+    map_init(&p.by_serial);
+    buffer_init(&p.document, ENTRY_SIZE_MAX);
+    enum status status = read_steps(&p);
+    if (!status && !(status = plan_beginning(&p, request)) && !(status = plan_rest(&p)) && !(status = check_runs(&p)))
+        status = list_steps(&p, ret);
+    buffer_deinit(&p.document);
+    map_deinit(&p.by_serial);
+    free(p.nodes);
+    return status;
+}
+
+void resume_plan_deinit(struct resume_plan *plan)
+{
+    free(plan->steps);
+    *plan = (struct resume_plan){.steps = NULL};
+}
+
+const struct resume_step *resume_plan_find(const struct resume_plan *plan, uint64_t serial)
+{
+    const struct resume_step key = {.serial = serial};
+    return plan->count > 0 ? bsearch(&key, plan->steps, plan->count, sizeof key, compare_steps) : NULL;
+}
