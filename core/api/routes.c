@@ -12,6 +12,9 @@ static const struct route *const tables[] = {
     output_routes,
     approval_routes,
     approve_routes,
+    /* rounds/ */
+    round_read_routes,
+    round_change_routes,
     /* cluster/ */
     cluster_routes,
     snapshot_routes,

@@ -190,6 +190,15 @@ static enum status explain_host(struct explain_context *e, const struct found_ru
     return STATUS_OK;
 }
 
+static enum status say_mark(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
+{
+    struct step_row step;
+    const enum status status = state_get_step(e->timetable.view, &run->round, e->timetable.job.serial, &step, e->err);
+    if (status == STATUS_OK && step.end.reason == REASON_MARKED_DONE)
+        verdict_say(verdict, "%s", reason_sentence(REASON_MARKED_DONE));
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 static enum status explain_whole(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
 {
     struct buffer text;
@@ -227,6 +236,8 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
         status = say_restore_of_run(e, execution, verdict);
     if (reason_is_team(reason))
         status = say_team(e, reason, verdict);
+    if (status == STATUS_OK)
+        status = say_mark(e, run, verdict);
     cJSON_Delete(execution);
     return status != STATUS_OK ? status : explain_unreported(e, run, verdict);
 }

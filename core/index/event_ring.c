@@ -131,6 +131,9 @@ static bool describe(const struct state_change *change, struct event *ret)
     case CHANGE_CLOSED:
         ret->topic = TOPIC_RUN;
         return change->trigger != TRIGGER_NOTIFICATION;
+    case CHANGE_ROUND:
+        ret->topic = TOPIC_ROUND;
+        return true;
     default:
         return false;
     }

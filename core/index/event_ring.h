@@ -16,7 +16,8 @@ enum event_topic {
     TOPIC_RUN = 2,
     TOPIC_CLUSTER = 4,
     TOPIC_ALL = 7,
-    TOPIC_HOST = 8 /* only on request */
+    TOPIC_HOST = 8, /* this one and the next: only on request */
+    TOPIC_ROUND = 16
 };
 
 /* Index of a log entry, and the number of the event within it, from 1. */
@@ -37,7 +38,7 @@ struct event {
     enum run_status status;
     enum reason reason;
     uint64_t serial;        /* of the job */
-    struct id subject;      /* the job or the run */
+    struct id subject;      /* the job, run or round */
     struct bytes row, text; /* owned; `data` NULL: none */
 };
 

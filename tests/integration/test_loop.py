@@ -296,6 +296,21 @@ def runs(c, admin):
     c.node.ended(c.ask("POST", "jobs/large-0/trigger", {"config": large_config("z"), "force": True}).json["id"])
 
 
+def rounds(c, admin):
+    name = f"fan-of-{c.name}"
+    below = [f"{name}-{i}" for i in range(PARENTS if IS_FULL else 100)]
+    store_jobs(admin, [job(name)] + [job(one, depends_on=[name]) for one in below])
+    admin.ask("POST", "jobs", job(f"{name}-join", depends_on=below))
+    path = "rounds/" + c.ask("POST", f"jobs/{name}/trigger").json["id"]
+    ended = lambda: c.ask("GET", f"rounds?job={name}").json["rounds"][0]["completed_at"]
+    wait_for(ended, "the round", DEADLINE_S)
+    c.get(path, "rounds?limit=1000&steps=true", "rounds?job=busy-0&status=failed", "rounds?job=busy-0&limit=1000", "jobs/join-0/pipeline")
+    for query in ("?dry_run=true", ""):
+        c.ask("POST", f"{path}/resume{query}", {"from": [name]})
+    c.ask("POST", f"{path}/cancel", status=(200, 409))  # it may have ended
+    wait_for(ended, "the cancelled round", DEADLINE_S)
+
+
 def inventory(c, admin, swarm, patterns):
     swarm.stdin.write(b"inventory 30 good\n")
     swarm.stdin.flush()
@@ -428,7 +443,7 @@ def bad_input(c, admin):
                 c.send(method, path, body)
 
 
-CASES = (the_node, events, lists_of_jobs, reads_of_jobs, changes_of_jobs, imports, runs, hosts, backfills, calls, pings, resources, pauses,
+CASES = (the_node, events, lists_of_jobs, reads_of_jobs, changes_of_jobs, imports, runs, rounds, hosts, backfills, calls, pings, resources, pauses,
          tokens_and_sessions, snapshots, bad_input)
 
 

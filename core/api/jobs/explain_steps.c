@@ -70,16 +70,26 @@ struct finding {
     char job[JOB_NAME_TEXT_SIZE];
     enum run_status status; /* PENDING: it had no run */
     enum link_on on;
+    enum reason reason; /* of its step, if that is SKIPS_REST or MARKED_DONE */
     bool is_autonomous;
     struct verdict verdict; /* of the parent, if it had no run */
 };
 
-static enum lead lead_of_run(const struct found_run *run, enum link_on on)
+/* The step says more than the run if it skips the rest, or was marked as done. */
+static enum status take_run(struct explain_context *parent, const struct found_run *run, struct finding *ret)
 {
     static const enum lead leads[] = {
         [VERDICT_RUNS] = LEAD_ENDED, [VERDICT_NOT_PLANNED] = LEAD_NOT_PLANNED, [VERDICT_BLOCKED] = LEAD_BLOCKS};
-    return run_status_terminal(run->status) ? leads[step_verdict(on, &(struct step_end){.status = run->status})]
-                                            : LEAD_WAITS;
+    struct step_end end = {.status = run->status};
+    struct step_row step;
+    const enum status status =
+        state_get_step(parent->timetable.view, &run->round, parent->timetable.job.serial, &step, parent->err);
+    if (status == STATUS_OK && (step.end.reason == REASON_SKIPS_REST || step.end.reason == REASON_MARKED_DONE))
+        end = step.end;
+    ret->status = (enum run_status)end.status;
+    ret->reason = (enum reason)end.reason;
+    ret->lead = run_status_terminal(ret->status) ? leads[step_verdict(ret->on, &end)] : LEAD_WAITS;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 static enum lead lead_of_verdict(const struct verdict *verdict, enum link_on on)
@@ -106,8 +116,7 @@ static enum status look_at_parent(struct explain_context *parent, int64_t at_ms,
     const struct found_run *run = status == STATUS_OK ? found_runs_best(&runs, at_ms, &ignored) : NULL;
     bool is_slot = timetable_after(&parent->timetable, at_ms - 1, &slot_ms) && slot_ms == at_ms;
     if (run != NULL) {
-        ret->status = run->status;
-        ret->lead = lead_of_run(run, ret->on);
+        status = take_run(parent, run, ret);
     } else if (status == STATUS_OK) {
         status =
             is_slot ? explain_slot(parent, at_ms, &ret->verdict) : explain_step(parent, at_ms, &ret->verdict, &is_step);
@@ -178,6 +187,8 @@ static void say_lead(const struct explain_context *e, const struct finding *f, s
         verdict_say(verdict,
                     f->lead == LEAD_WAITS ? "The job waits for its parent %s." : "The job runs after its parent %s.",
                     f->job);
+    else if (f->reason == REASON_SKIPS_REST)
+        verdict_say(verdict, "Its parent %s ended with one of its skip_exit_codes, so nothing follows.", f->job);
     else if (f->status != RUN_PENDING)
         verdict_say(verdict, "Its parent %s %s.", f->job, step_end_words(&(struct step_end){.status = f->status}));
     else if (f->job[0] != '\0')

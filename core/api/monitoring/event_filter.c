@@ -19,13 +19,18 @@ static enum status read_topics(const char *value, unsigned *topics, struct error
     static const struct {
         const char *name;
         enum event_topic topic;
-    } all[] = {{"job", TOPIC_JOB}, {"run", TOPIC_RUN}, {"cluster", TOPIC_CLUSTER}, {"host", TOPIC_HOST}};
+    } all[] = {{"job", TOPIC_JOB},
+               {"run", TOPIC_RUN},
+               {"cluster", TOPIC_CLUSTER},
+               {"host", TOPIC_HOST},
+               {"round", TOPIC_ROUND}};
     for (;;) { /* "job,run" is the same as two parameters */
         size_t size = strcspn(value, ","), i = 0;
         while (i < sizeof all / sizeof all[0] && (strlen(all[i].name) != size || memcmp(all[i].name, value, size) != 0))
             i++;
         if (i == sizeof all / sizeof all[0])
-            return error_set(err, STATUS_MALFORMED, "query parameter topic is job, run, cluster or host, not \"%.*s\"",
+            return error_set(err, STATUS_MALFORMED,
+                             "query parameter topic is job, run, round, cluster or host, not \"%.*s\"",
                              (int)(size < 40 ? size : 40), value);
         *topics |= all[i].topic;
         if (value[size] == '\0')

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/jobs/jobs.h"
+#include "history/rounds/round.h"
 #include "history/run_json.h"
 #include "index/event_ring.h"
 #include "job/json_slice.h"
@@ -76,6 +77,20 @@ static void write_run(const struct event *event, struct state_view *view, struct
     buffer_deinit(&run);
 }
 
+static void write_round(const struct event *event, struct state_view *view, struct buffer *out)
+{
+    struct json_writer w = json_writer_on(out);
+    struct job_spec spec;
+    struct error ignored; /* the job may be deleted */
+    const bool has_job = state_get_spec(view, event->serial, &spec, &ignored) == STATUS_OK;
+    json_object_begin(&w);
+    json_member_string(&w, "topic", "round");
+    round_write_id(&w, "id", EXECUTION_ID_PREFIX, &event->subject);
+    round_write_id(&w, "job_id", JOB_ID_PREFIX, has_job ? &spec.id : NULL);
+    json_member_string(&w, "status", run_status_name(event->status));
+    json_object_end(&w);
+}
+
 struct bytes event_text(struct event_ring *ring, struct event *event, struct state_view *view)
 {
     struct buffer out;
@@ -87,6 +102,8 @@ struct bytes event_text(struct event_ring *ring, struct event *event, struct sta
                    ring->id_suffix);
     if (event->topic == TOPIC_JOB)
         write_job(event, &out);
+    else if (event->topic == TOPIC_ROUND)
+        write_round(event, view, &out);
     else
         write_run(event, view, &out);
     buffer_append_string(&out, "\n\n");

@@ -69,7 +69,7 @@ struct events {
     bool has_more;           /* work for the next turn */
     uint32_t round;          /* in each round every group is served once */
     struct buffer text;      /* of the piece that is being sent */
-    struct buffer merged[2]; /* ids of jobs and of runs, for write_merged */
+    struct buffer merged[3]; /* ids of jobs, runs and rounds, for write_merged */
     struct buffer cluster;   /* the newest message about the cluster */
     uint64_t cluster_version;
     uint64_t pauses_sum; /* at that version */
@@ -170,26 +170,29 @@ static void append_merged(struct events *events, uint64_t index, const char *top
 static uint64_t write_merged(struct events *events, const struct group *group, struct range range,
                              struct state_view *view)
 {
-    struct buffer *out = &events->text, *ids[] = {&events->merged[0], &events->merged[1]};
+    static const char *const topics[] = {"job", "run", "round"};
+    struct buffer *out = &events->text;
     struct event *event;
-    struct map seen; /* ids of jobs and runs differ */
-    map_init(&seen);
-    buffer_clear(ids[0]);
-    buffer_clear(ids[1]);
+    struct map seen[3]; /* a round has the id of a run */
+    for (size_t i = 0; i < 3; i++) {
+        map_init(&seen[i]);
+        buffer_clear(&events->merged[i]);
+    }
     while ((event = next_selected(events, group, &range, group->filter.topics, view)) != NULL) {
+        const size_t i = event->topic == TOPIC_ROUND ? 2 : event->topic == TOPIC_RUN;
         const void *key = event->subject.bytes;
-        if (map_get(&seen, key, sizeof event->subject.bytes) != NULL)
+        if (map_get(&seen[i], key, sizeof event->subject.bytes) != NULL)
             continue;
-        append_id(ids[event->topic == TOPIC_RUN], event);
-        if (map_put(&seen, key, sizeof event->subject.bytes, event, NULL) != STATUS_OK)
+        append_id(&events->merged[i], event);
+        if (map_put(&seen[i], key, sizeof event->subject.bytes, event, NULL) != STATUS_OK)
             out->failed = STATUS_NO_MEMORY;
     }
-    map_deinit(&seen);
-    uint64_t index = index_before(events, group, range.from);
-    append_merged(events, index, "job", ids[0]);
-    append_merged(events, index, "run", ids[1]);
-    if (ids[0]->failed != STATUS_OK || ids[1]->failed != STATUS_OK)
-        out->failed = STATUS_NO_MEMORY;
+    for (size_t i = 0; i < 3; i++) {
+        map_deinit(&seen[i]);
+        append_merged(events, index_before(events, group, range.from), topics[i], &events->merged[i]);
+        if (events->merged[i].failed != STATUS_OK)
+            out->failed = STATUS_NO_MEMORY;
+    }
     return range.from;
 }
 
@@ -709,8 +712,8 @@ struct events *events_new(struct api *api, uint64_t applied_index)
     read_id_suffix(events);
     buffer_init(&events->text, TEXT_MAX);
     buffer_init(&events->cluster, TEXT_MAX);
-    buffer_init(&events->merged[0], TEXT_MAX);
-    buffer_init(&events->merged[1], TEXT_MAX);
+    for (size_t i = 0; i < sizeof events->merged / sizeof *events->merged; i++)
+        buffer_init(&events->merged[i], TEXT_MAX);
     (void)uv_timer_init(api->config.loop, &events->timer); /* cannot fail */
     events->timer.data = events;
     return events;
@@ -733,8 +736,8 @@ void events_free(struct events *events)
     event_ring_deinit(&events->ring);
     buffer_deinit(&events->text);
     buffer_deinit(&events->cluster);
-    buffer_deinit(&events->merged[0]);
-    buffer_deinit(&events->merged[1]);
+    for (size_t i = 0; i < sizeof events->merged / sizeof *events->merged; i++)
+        buffer_deinit(&events->merged[i]);
     free(events);
 }
 

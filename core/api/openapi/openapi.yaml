@@ -18,6 +18,7 @@ parameters:
   path:
     job: text - id or name of a job
     execution: ExecutionId
+    round: ExecutionId - id of the round, or of any of its runs
     version: integer 1.. - version of the job
     backfill: BackfillId
     call: text - key of a call
@@ -528,6 +529,40 @@ routes:
     "202": StartedExecution
     sends: Location Idempotency-Replayed
 
+  # --- rounds ---
+  GET /api/v1/rounds:
+    id: listRounds
+    summary: List the rounds of pipelines, the newest first
+    takes: limit cursor
+    query:
+      job: text - name or id; lists the rounds with a step of this job, and its single runs
+      status: RoundStatus
+      steps: boolean - true adds the first 1,000 steps that each round has reached
+    "200": RoundPage
+    refuses: 404
+  GET /api/v1/rounds/{round}:
+    id: getRound
+    summary: Read a round with the graph of its steps
+    "200": Round
+  POST /api/v1/rounds/{round}/cancel:
+    id: cancelRound
+    summary: Cancel the open runs of a round, and start no further step
+    takes: Idempotency-Key
+    "200": Round
+    sends: Idempotency-Replayed
+  POST /api/v1/rounds/{round}/resume:
+    id: resumeRound
+    summary: Repeat steps of a round, and all below them
+    takes: dry_run Idempotency-Key
+    body?: Resume
+    "200": ResumePreview - with dry_run
+    "202": Round
+    sends: Idempotency-Replayed
+  GET /api/v1/jobs/{job}/pipeline:
+    id: getPipeline
+    summary: Read the graph of all jobs that dependencies connect to this one
+    "200": Pipeline
+
   # --- hosts ---
   GET /api/v1/hosts:
     id: listHosts
@@ -1008,10 +1043,10 @@ routes:
     sends: X-Chronos-Next-Cursor
   GET /api/v1/events:
     id: listenToEvents
-    summary: Changes, as server-sent events; each has a JobEvent, RunEvent, ClusterEvent, HostEvent, ResetEvent or MergedEvent
+    summary: Changes, as server-sent events; each has a JobEvent, RunEvent, RoundEvent, ClusterEvent, HostEvent, ResetEvent or MergedEvent
     takes: Last-Event-ID
     query:
-      topic: text - job, run, cluster or host; several with commas; default all but host
+      topic: text - job, run, round, cluster or host; several with commas; default job, run and cluster
       job: text - name or id
       tag.KEY: map of text - value of a tag, such as tag.team=backend; all must match
       every: duration - 1s to 1m; one MergedEvent for each topic and interval, or more if very much changed
@@ -1433,6 +1468,72 @@ types:
     scheduled_time: time - the due time
     executor: text
     config: map of any
+
+  # --- rounds ---
+  RoundStatus: pending|running|success|failed|cancelled|skipped
+  StepStatus: waiting|not_planned|pending|running|success|failed|timeout|cancelled|lost|skipped
+  Round:
+    id: ExecutionId
+    job_id: JobId or null - of its first job
+    job_name: text or null
+    status: RoundStatus
+    reason: only approval or null - a step waits for approval
+    trigger: RunTrigger
+    triggered_by: text or null
+    scheduled_time: time
+    started_at: time or null
+    completed_at: time or null
+    duration_ms: integer or null
+    params?: map of any
+    counts: map of integer - steps by StepStatus
+    resumes: integer
+    lost_parts: boolean - retention has deleted some of it
+    steps?: list of Step - parents come first
+    is_truncated?: boolean - steps, edges or outputs are left out
+  RoundPage:
+    rounds: list of Round
+    next_cursor: text or null
+  StepJob:
+    job_id: JobId or null - null if the job is deleted or outside the scope
+    job_name: text or null - null outside the scope
+    parents?: list of integer - indexes into steps; absent in lists
+    conditions?: map of text - `on` by index of the parent, unless it is success
+    other_parents?: integer - outside this graph
+    needs_approval?: boolean
+  Step:
+    like: StepJob
+    status: StepStatus
+    reason: Reason or null
+    execution_id?: ExecutionId
+    started_at?: time
+    completed_at?: time
+    duration_ms?: integer
+    attempts?: integer
+    outputs?: map of any
+    error?: text
+    marked_done?: boolean
+    is_critical?: boolean - it decided the total time
+  Pipeline:
+    steps: list of PipelineStep - parents come first
+    is_truncated: boolean
+  PipelineStep:
+    like: StepJob
+    enabled?: boolean
+    last_status?: RunStatus or null
+  Resume:
+    from?: list of text - jobs to repeat; default all failed and cancelled steps
+    mark_done?: list of StepMark
+    comment?: text - for the audit log
+  StepMark:
+    job: text
+    outputs?: map of any
+  ResumePreview:
+    steps: list of ResumedStep
+    is_truncated: boolean
+  ResumedStep:
+    like: StepJob
+    action: run|mark_done|follow|keep
+    changed: boolean - the job was edited since its run
 
   # --- hosts ---
   Host:
@@ -2081,6 +2182,11 @@ types:
   RunEvent:
     topic: only run
     like: Execution
+  RoundEvent:
+    topic: only round
+    id: ExecutionId
+    job_id: JobId or null
+    status: RoundStatus
   ClusterEvent:
     topic: only cluster
     leader_id: text or null
@@ -2094,7 +2200,7 @@ types:
   ResetEvent:
     topic: only reset
   MergedEvent:
-    topic: job|run|cluster
+    topic: job|run|round|cluster
     ids: list of text
 
 # Types of the fields that job/fields.c describes in words.
@@ -2168,6 +2274,7 @@ examples:
   ForcedHandover: {force: true}
   Replay: {force: true}
   Decision: {comment: totals match}
+  Resume: {from: [report]}
   NewBackfill: {from: "2026-12-01T00:00:00Z", to: "2026-12-02T00:00:00Z"}
   NewCalendar: {timezone: Europe/Berlin, days: ["12-25", "12-26"]}
   NewLock: {capacity: 2}

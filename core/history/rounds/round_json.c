@@ -1,0 +1,255 @@
+/* The JSON of round.h. */
+#include "history/rounds/round.h"
+
+#include "job/scope.h"
+#include "state/selection.h"
+
+void round_write_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id)
+{
+    char text[ID_TEXT_SIZE];
+    if (id != NULL)
+        id_format(prefix, id, text);
+    json_member_string(w, key, id != NULL ? text : NULL);
+}
+
+static const char *step_status_name(int status)
+{
+    return status == STEP_WAITING       ? "waiting"
+           : status == STEP_NOT_PLANNED ? "not_planned"
+                                        : run_status_name((enum run_status)status);
+}
+
+struct shown_job {
+    bool is_visible, is_there, is_enabled, needs_approval;
+};
+
+/* Begins an object with "job_id" and "job_name". A deleted job keeps its name for as long as it has runs. */
+static struct shown_job begin_job(struct round_reader *r, uint64_t serial, struct json_writer *w)
+{
+    struct shown_job job = {.is_visible = scope_has_job(r->view, serial, r->scope)};
+    struct job_label label = {.name = ""};
+    struct job_spec spec;
+    struct error ignored; /* reads of the job itself report a damaged row */
+    job.is_there = job.is_visible && state_get_spec(r->view, serial, &spec, &ignored) == STATUS_OK;
+    if (job.is_visible && !job.is_there)
+        state_get_label(r->view, serial, &label);
+    job.is_enabled = job.is_there && spec.enabled;
+    job.needs_approval = job.is_there && spec.rules.approval_role != 0;
+    json_object_begin(w);
+    round_write_id(w, "job_id", JOB_ID_PREFIX, job.is_there ? &spec.id : NULL);
+    json_member_string(w, "job_name", job.is_there ? spec.name : label.name[0] != '\0' ? label.name : NULL);
+    job_label_deinit(&label);
+    return job;
+}
+
+static void write_flag(struct json_writer *w, const char *key, bool is_set)
+{
+    if (is_set)
+        json_member_bool(w, key, true);
+}
+
+/* The clocks of two nodes can differ. */
+static void write_duration(struct json_writer *w, int64_t started_ms, int64_t completed_ms)
+{
+    json_member_int(w, "duration_ms", completed_ms > started_ms ? completed_ms - started_ms : 0);
+}
+
+static void begin_steps(struct json_writer *w)
+{
+    json_key(w, "steps");
+    json_array_begin(w);
+}
+
+static void end_steps(struct json_writer *w, bool is_truncated)
+{
+    json_array_end(w);
+    json_member_bool(w, "is_truncated", is_truncated);
+    json_object_end(w);
+}
+
+/* --- the round --- */
+
+static enum status begin_round(struct round_reader *r, struct json_writer *w)
+{
+    const struct round_row *row = &r->round.row;
+    const bool is_visible = begin_job(r, (uint64_t)row->first, w).is_visible;
+    struct bytes params = {NULL, 0};
+    round_write_id(w, "id", EXECUTION_ID_PREFIX, &r->round.id);
+    json_member_string(w, "status", run_status_name(r->status));
+    json_member_string(w, "reason", r->awaits_approval ? reason_name(REASON_APPROVAL) : NULL);
+    json_member_string(w, "trigger", run_trigger_name((enum run_trigger)row->trigger));
+    json_member_string(w, "triggered_by", is_visible && row->triggered_by[0] != '\0' ? row->triggered_by : NULL);
+    json_member_time(w, "scheduled_time", row->scheduled_ms);
+    json_member_time(w, "started_at", r->started_ms);
+    json_member_time(w, "completed_at", row->completed_ms);
+    if (r->started_ms != 0 && row->completed_ms != 0)
+        write_duration(w, r->started_ms, row->completed_ms);
+    else
+        json_member_null(w, "duration_ms");
+    json_key(w, "counts");
+    json_object_begin(w);
+    for (int i = 0; i < STEP_STATUS_COUNT; i++) {
+        const int status = (i + RUN_SUCCESS) % STEP_STATUS_COUNT; /* ended ones first */
+        if (r->counts[status] > 0)
+            json_member_int(w, step_status_name(status), r->counts[status]);
+    }
+    json_object_end(w);
+    json_member_int(w, "resumes", row->resumes);
+    json_member_bool(w, "lost_parts", row->lost_parts != 0);
+    const enum status status =
+        is_visible ? state_get_step_params(r->view, &r->round, (uint64_t)row->first, &params, r->err) : STATUS_OK;
+    values_write(w, "params", params);
+    return status;
+}
+
+static struct shown_job begin_step(struct round_reader *r, uint64_t serial, const struct shown_step *step,
+                                   struct json_writer *w)
+{
+    const struct shown_job job = begin_job(r, serial, w);
+    json_member_string(w, "status", step_status_name(step->status));
+    json_member_string(w, "reason", step->reason != REASON_NONE ? reason_name(step->reason) : NULL);
+    if (step->row.started_ms != 0 && step->row.completed_ms != 0)
+        write_duration(w, step->row.started_ms, step->row.completed_ms);
+    return job;
+}
+
+static enum status write_result(struct round_reader *r, struct graph *graph, uint64_t serial,
+                                const struct step_row *row, struct json_writer *w)
+{
+    struct bytes outputs = {NULL, 0};
+    if (!id_is_zero(&row->execution))
+        round_write_id(w, "execution_id", EXECUTION_ID_PREFIX, &row->execution);
+    if (row->error[0] != '\0')
+        json_member_string(w, "error", row->error);
+    if (row->end.status != RUN_SUCCESS)
+        return STATUS_OK;
+    const enum status status = state_get_outputs(r->view, &r->round.id, serial, &outputs, r->err);
+    if (w->out->size < ROUND_OUTPUTS_SHOWN)
+        values_write(w, "outputs", outputs);
+    else
+        graph->is_truncated |= outputs.size > 0;
+    return status;
+}
+
+static enum status write_step(struct round_reader *r, struct graph *graph, const struct graph_node *node,
+                              struct json_writer *w)
+{
+    struct shown_step step = {.row = {.is_waiting = 1}};
+    uint64_t serial;
+    enum status status =
+        node->is_stored ? state_next_step(r->view, &r->round, node->serial - 1, &serial, &step.row, r->err) : STATUS_OK;
+    if (status != STATUS_OK || (status = round_show_step(r, &step)) != STATUS_OK)
+        return status;
+    const struct shown_job job = begin_step(r, node->serial, &step, w);
+    graph_write_parents(graph, node, w);
+    if (step.row.started_ms != 0)
+        json_member_time(w, "started_at", step.row.started_ms);
+    if (step.row.completed_ms != 0)
+        json_member_time(w, "completed_at", step.row.completed_ms);
+    if (step.row.attempts > 0)
+        json_member_int(w, "attempts", step.row.attempts);
+    write_flag(w, "marked_done", step.reason == REASON_MARKED_DONE);
+    write_flag(w, "is_critical", node->is_critical);
+    write_flag(w, "needs_approval", job.needs_approval);
+    if (job.is_visible)
+        status = write_result(r, graph, node->serial, &step.row, w);
+    json_object_end(w);
+    return status;
+}
+
+static enum status write_graph(struct round_reader *r, struct graph *graph, struct json_writer *w)
+{
+    enum status status = begin_round(r, w);
+    graph_mark_critical(graph);
+    begin_steps(w);
+    for (uint32_t i = 0; i < graph->count && status == STATUS_OK; i++)
+        status = write_step(r, graph, graph->nodes[i], w);
+    end_steps(w, graph->is_truncated);
+    return status;
+}
+
+enum status round_write(struct round_reader *r, struct json_writer *w)
+{
+    struct graph graph;
+    graph_init(&graph, r->view, r->err);
+    enum status status = round_survey(r, &graph);
+    if (status == STATUS_OK)
+        status = graph_sort(&graph);
+    if (status == STATUS_OK)
+        status = write_graph(r, &graph, w);
+    graph_deinit(&graph);
+    return status;
+}
+
+enum status round_write_brief(struct round_reader *r, bool with_steps, struct json_writer *w)
+{
+    struct shown_step step;
+    uint64_t serial = 0;
+    enum status status = begin_round(r, w);
+    if (!with_steps) {
+        json_object_end(w);
+        return status;
+    }
+    begin_steps(w);
+    for (uint32_t count = 0; status == STATUS_OK; count++) {
+        status = state_next_step(r->view, &r->round, serial, &serial, &step.row, r->err);
+        if (status != STATUS_OK || count == ROUND_LISTED_STEPS_MAX || (status = round_show_step(r, &step)) != STATUS_OK)
+            break;
+        (void)begin_step(r, serial, &step, w);
+        json_object_end(w);
+    }
+    end_steps(w, status == STATUS_OK);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- graphs without results --- */
+
+enum status round_write_plan(struct round_reader *r, struct graph *graph, const struct resume_plan *plan,
+                             struct json_writer *w)
+{
+    const enum status status = graph_sort(graph);
+    json_object_begin(w);
+    begin_steps(w);
+    for (uint32_t i = 0; i < graph->count && status == STATUS_OK; i++) {
+        const struct resume_step *step = resume_plan_find(plan, graph->nodes[i]->serial);
+        (void)begin_job(r, graph->nodes[i]->serial, w);
+        json_member_string(w, "action", resume_action_name(step != NULL ? step->action : RESUME_KEEP));
+        json_member_bool(w, "changed", step != NULL && step->is_changed);
+        json_object_end(w);
+    }
+    end_steps(w, graph->is_truncated);
+    return status;
+}
+
+static enum status write_job(struct round_reader *r, const struct graph *graph, const struct graph_node *node,
+                             struct json_writer *w)
+{
+    struct job_marks marks = {.last_status = RUN_PENDING};
+    const struct shown_job job = begin_job(r, node->serial, w);
+    const enum status status = job.is_there ? state_get_marks(r->view, node->serial, &marks, r->err) : STATUS_OK;
+    graph_write_parents(graph, node, w);
+    write_flag(w, "needs_approval", job.needs_approval);
+    if (job.is_there) {
+        json_member_bool(w, "enabled", job.is_enabled);
+        json_member_string(w, "last_status",
+                           marks.last_status != RUN_PENDING ? run_status_name(marks.last_status) : NULL);
+    }
+    json_object_end(w);
+    return status;
+}
+
+enum status pipeline_write(struct round_reader *r, uint64_t serial, struct json_writer *w)
+{
+    struct graph graph;
+    graph_init(&graph, r->view, r->err);
+    enum status status = graph_add_connected(&graph, serial);
+    if (status == STATUS_OK)
+        status = graph_sort(&graph);
+    json_object_begin(w);
+    begin_steps(w);
+    for (uint32_t i = 0; i < graph.count && status == STATUS_OK; i++)
+        status = write_job(r, &graph, graph.nodes[i], w);
+    end_steps(w, graph.is_truncated);
+    graph_deinit(&graph);
+    return status;
+}
