@@ -24,6 +24,9 @@ const struct flag wide_flags[] = {WIDE_FLAG, END_OF_FLAGS};
 static const struct group groups[] = {
     {"job", {"jobs"}, "Jobs and their schedules. JOB is a name, an id, or a prefix of an id."},
     {"run", {"runs", "execution", "executions", "exec"}, "Runs of jobs. RUN is an id or a prefix of one."},
+    {"round",
+     {"rounds"},
+     "Passes through pipelines. ROUND is the id of one of its runs, or a job for its newest round."},
     {"host",
      {"hosts", "agent", "agents"},
      "Machines with an agent. HOSTS is a name, a pattern such as 'web-*', or a list such as 'db-1,web-[01-20]'."},
@@ -57,6 +60,7 @@ static const struct command *const commands[] = {
     &command_run_list, &command_run_get, &command_run_output, &command_run_cancel,
         &command_run_approvals, &command_run_approve, &command_run_refuse,
         &command_run_replay, &command_run_hosts, &command_run_pause, &command_run_resume, &command_run_give_up,
+    &command_round_list, &command_round_get, &command_round_cancel, &command_round_resume,
     &command_host_list, &command_host_get, &command_host_run, &command_host_runs, &command_host_jobs,
         &command_host_import, &command_host_drop, &command_host_edit,
         &command_host_drain, &command_host_remove, &command_host_replace, &command_host_token_create,

@@ -14,6 +14,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/round/steps.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 
@@ -335,12 +336,34 @@ static void append_attempts(struct invocation *invocation, const cJSON *attempts
     (void)invocation_table(invocation, &table); /* a lack of memory shows in `out` */
 }
 
+/* One line for each parameter or output. */
+static void append_values(struct invocation *invocation, const cJSON *values)
+{
+    char no_name[] = "";
+    const cJSON *value;
+    struct buffer text;
+    buffer_init(&text, BODY_MAX);
+    cJSON_ArrayForEach(value, values) {
+        buffer_clear(&text);
+        step_value_append(value, &text);
+        const size_t begin = invocation->out.size;
+        append_member(invocation, &(cJSON){.type = cJSON_String,
+                                           .valuestring = text.data,
+                                           .string = value == values->child ? values->string : no_name});
+        if (value != values->child && invocation->out.failed == STATUS_OK)
+            invocation->out.data[begin] = ' '; /* in place of the colon */
+    }
+    buffer_deinit(&text);
+}
+
 static void describe_execution(struct invocation *invocation, const cJSON *execution)
 {
     const cJSON *member, *attempts = cJSON_GetObjectItemCaseSensitive(execution, "attempts");
     const char *output = member_string(execution, "output");
     cJSON_ArrayForEach(member, execution)
-        if (strcmp(member->string, "attempts") != 0 && strcmp(member->string, "output") != 0)
+        if (strcmp(member->string, "params") == 0 || strcmp(member->string, "outputs") == 0)
+            append_values(invocation, member);
+        else if (strcmp(member->string, "attempts") != 0 && strcmp(member->string, "output") != 0)
             append_member(invocation, member);
     if (cJSON_GetArraySize(attempts) > 0) {
         buffer_append_char(&invocation->out, '\n');

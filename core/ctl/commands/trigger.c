@@ -12,6 +12,7 @@
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/round/round.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 
@@ -283,7 +284,7 @@ static int run_job_trigger(struct invocation *invocation)
 {
     cJSON *answer;
     int code = send_trigger(invocation, invocation->arguments.operands[0], &answer);
-    return code == EXIT_CODE_OK ? follow_runs(invocation, answer, "triggered") : code;
+    return code == EXIT_CODE_OK ? round_follow_runs(invocation, answer, "triggered") : code;
 }
 
 /* --- replay --- */
@@ -304,7 +305,7 @@ static int follow_replay(struct invocation *invocation, const char *old, cJSON *
 {
     char id[REFERENCE_SIZE];
     (void)snprintf(id, sizeof id, "%s", member_string(answer, "id") != NULL ? member_string(answer, "id") : "");
-    const int code = follow_runs(invocation, answer, "started as a replay");
+    const int code = round_follow_runs(invocation, answer, "started as a replay");
     if ((code == EXIT_CODE_OK || code == EXIT_CODE_RUN_FAILED) &&
         arguments_switch(&invocation->arguments, "wait", false) &&
         arguments_switch(&invocation->arguments, "failed-hosts", false))
@@ -354,6 +355,7 @@ static const struct flag trigger_flags[] = {
     {"force", 0, FLAG_SWITCH, NULL, "run even if the job's concurrency forbids it"},
     NO_DEPENDENTS_FLAG,
     WAIT_FLAG,
+    ROUND_FLAG,
     END_OF_FLAGS,
 };
 
@@ -383,6 +385,7 @@ static const struct flag replay_flags[] = {
      "only on hosts that are failed, unknown, cancelled, missed, drained or stopped"},
     NO_DEPENDENTS_FLAG,
     WAIT_FLAG,
+    ROUND_FLAG,
     END_OF_FLAGS,
 };
 

@@ -1,0 +1,199 @@
+/* round resume. */
+#include <stdio.h>
+
+#include "base/json.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/round/round.h"
+#include "ctl/commands/round/steps.h"
+#include "ctl/terminal/show.h"
+
+enum { BODY_MAX = 1 << 20 };
+
+/* The NAME of "JOB.NAME=VALUE" if it is about `job`; size 0 otherwise. Names of jobs can have dots. */
+static struct bytes output_name(const char *text, const char *job)
+{
+    const size_t size = strlen(job);
+    if (strncmp(text, job, size) != 0 || text[size] != '.')
+        return (struct bytes){NULL, 0};
+    const char *name = text + size + 1;
+    const size_t name_size = strcspn(name, ".=");
+    return (struct bytes){name, name[name_size] == '=' ? name_size : 0};
+}
+
+static int check_outputs(const struct arguments *arguments)
+{
+    const char *text, *job;
+    for (size_t cursor = 0; (text = arguments_next(arguments, "with-output", &cursor)) != NULL;) {
+        for (size_t at = 0; (job = arguments_next(arguments, "mark-done", &at)) != NULL;)
+            if (output_name(text, job).size > 0)
+                break;
+        if (job == NULL)
+            return complain_usage("--with-output \"%.*s\": write JOB.NAME=VALUE, with a JOB of --mark-done",
+                                  (int)strcspn(text, "="), text);
+        if (!utf8_valid(text, strlen(text), NULL))
+            return complain_usage("--with-output \"%.*s\": the value is not UTF-8", (int)strcspn(text, "="), text);
+    }
+    return EXIT_CODE_OK;
+}
+
+static void write_outputs(const struct arguments *arguments, const char *job, struct json_writer *w)
+{
+    char key[REFERENCE_SIZE];
+    const char *text;
+    json_key(w, "outputs");
+    json_object_begin(w);
+    for (size_t cursor = 0; (text = arguments_next(arguments, "with-output", &cursor)) != NULL;) {
+        const struct bytes name = output_name(text, job);
+        if (name.size == 0)
+            continue;
+        (void)snprintf(key, sizeof key, "%.*s", (int)name.size, (const char *)name.data);
+        json_member_string(w, key, (const char *)name.data + name.size + 1);
+    }
+    json_object_end(w);
+}
+
+/* Writes the values of the flag as the member `key`, if there are any. */
+static int write_jobs(struct invocation *invocation, const char *flag, const char *key, struct json_writer *w)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    char reference[REFERENCE_SIZE];
+    const char *job;
+    if (!arguments_has(arguments, flag))
+        return EXIT_CODE_OK;
+    json_key(w, key);
+    json_array_begin(w);
+    for (size_t cursor = 0; (job = arguments_next(arguments, flag, &cursor)) != NULL;) {
+        const int code = resolve_job(invocation, job, reference);
+        if (code != EXIT_CODE_OK)
+            return code;
+        if (strcmp(flag, "from") == 0) {
+            json_string(w, reference);
+            continue;
+        }
+        json_object_begin(w);
+        json_member_string(w, "job", reference);
+        write_outputs(arguments, job, w);
+        json_object_end(w);
+    }
+    json_array_end(w);
+    return EXIT_CODE_OK;
+}
+
+static int write_body(struct invocation *invocation, struct buffer *body)
+{
+    struct json_writer w = json_writer_on(body);
+    json_object_begin(&w);
+    int code = write_jobs(invocation, "from", "from", &w);
+    if (code == EXIT_CODE_OK)
+        code = write_jobs(invocation, "mark-done", "mark_done", &w);
+    if (code != EXIT_CODE_OK)
+        return code;
+    if (arguments_has(&invocation->arguments, "comment"))
+        json_member_string(&w, "comment", arguments_text(&invocation->arguments, "comment"));
+    json_object_end(&w);
+    return body->failed == STATUS_OK ? EXIT_CODE_OK : complain_usage("the flags are too large");
+}
+
+static int send_resume(struct invocation *invocation, const char *id, bool is_dry, cJSON **ret)
+{
+    struct buffer path, body;
+    api_path(&path, "rounds", id, is_dry ? "/resume?dry_run=true" : "/resume");
+    buffer_init(&body, BODY_MAX);
+    int code = write_body(invocation, &body);
+    const struct request request = {
+        .method = "POST", .path = path.data, .body = body.data, .repeatable = is_dry, .once = !is_dry};
+    if (code == EXIT_CODE_OK)
+        code = rest_json(invocation, NULL, &request, ret, NULL);
+    buffer_deinit(&body);
+    buffer_deinit(&path);
+    return code;
+}
+
+static const char *action_words(const cJSON *step)
+{
+    if (member_is(step, "action", "run"))
+        return "runs now";
+    if (member_is(step, "action", "mark_done"))
+        return "is marked as done";
+    return member_is(step, "action", "follow") ? "follows its parents" : "keeps its result";
+}
+
+static int show_preview(struct invocation *invocation, const cJSON *answer)
+{
+    static const char *const columns[] = {"STEP", "ACTION", "JOB", NULL};
+    const cJSON *steps = cJSON_GetObjectItemCaseSensitive(answer, "steps"), *step;
+    const bool is_large = cJSON_GetArraySize(steps) > STEPS_SHOWN_MAX;
+    struct table table;
+    int left_out = 0;
+    if (invocation->format != FORMAT_TABLE)
+        return invocation->format == FORMAT_NAME ? EXIT_CODE_OK : invocation_show(invocation, answer);
+    table_init(&table, columns);
+    cJSON_ArrayForEach(step, steps) {
+        const bool is_kept = member_is(step, "action", "keep");
+        left_out += is_kept && is_large;
+        if (is_kept && is_large)
+            continue;
+        table_cell(&table, CELL_PLAIN, step_name(step));
+        table_cell(&table, is_kept ? CELL_FAINT : CELL_PLAIN, action_words(step));
+        table_cell(&table, CELL_PLAIN, member_true(step, "changed") ? "changed since its run" : NULL);
+    }
+    const int code = invocation_table(invocation, &table);
+    if (left_out > 0)
+        buffer_appendf(&invocation->out, "other steps that keep their results: %d\n", left_out);
+    return code;
+}
+
+static int run_round_resume(struct invocation *invocation)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const bool is_dry = arguments_switch(arguments, "dry-run", false);
+    const bool waits = arguments_switch(arguments, "wait", false);
+    char id[REFERENCE_SIZE];
+    cJSON *answer;
+    if (is_dry && waits)
+        return complain_usage("--dry-run starts nothing that --wait could wait for");
+    int code = check_outputs(arguments);
+    if (code == EXIT_CODE_OK)
+        code = round_resolve(invocation, arguments->operands[0], id);
+    if (code == EXIT_CODE_OK)
+        code = send_resume(invocation, id, is_dry, &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+    if (is_dry)
+        code = show_preview(invocation, answer);
+    else if (invocation->format == FORMAT_TABLE)
+        buffer_appendf(&invocation->out, "round %s resumed\n", id);
+    else if (!waits)
+        code = round_show(invocation, answer, false);
+    cJSON_Delete(answer);
+    return waits ? round_follow(invocation, id) : code;
+}
+
+static const struct flag resume_flags[] = {
+    {"from", 0, FLAG_LIST, "JOB", "repeat this step, even if it succeeded, instead of the failed ones; repeatable"},
+    {"mark-done", 0, FLAG_LIST, "JOB", "count this step as a success, without a run; repeatable"},
+    {"with-output", 0, FLAG_LIST, "JOB.NAME=VALUE", "an output of a step of --mark-done; repeatable"},
+    {"comment", 0, FLAG_TEXT, "TEXT", "the reason, for the audit log"},
+    {"dry-run", 0, FLAG_SWITCH, NULL, "show what each step would do and which jobs have changed, start nothing"},
+    {"wait", 0, FLAG_SWITCH, NULL, "follow the round to its end; exit code 4 if it does not succeed"},
+    END_OF_FLAGS,
+};
+
+const struct command command_round_resume = {
+    .group = "round",
+    .name = "resume",
+    .operands = "ROUND",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = resume_flags,
+    .run = run_round_resume,
+    .summary = "Repeat the failed steps of a round, and all below them",
+    .details = "The steps get the round's parameters, outputs and due time, and use the jobs as they are now.\n"
+               "\n"
+               "Examples:\n"
+               "  chronosctl round resume extract --dry-run\n"
+               "  chronosctl round resume extract --wait\n"
+               "  chronosctl round resume exec_01k5 --from transform\n"
+               "  chronosctl round resume extract --mark-done extract --with-output extract.file=/srv/day.csv\n",
+};

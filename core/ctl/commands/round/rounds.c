@@ -1,0 +1,203 @@
+/* round list, get and cancel. */
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/executions.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/commands/round/round.h"
+#include "ctl/commands/round/steps.h"
+#include "ctl/terminal/show.h"
+
+enum { LIST_DEFAULT = 50, CELL_WIDTH_MAX = 60 };
+
+static int list_rounds(struct invocation *invocation, const char *job, const char *status, int64_t limit, cJSON **ret)
+{
+    char reference[REFERENCE_SIZE];
+    struct buffer path;
+    int code = job != NULL ? resolve_job(invocation, job, reference) : EXIT_CODE_OK;
+    if (code != EXIT_CODE_OK)
+        return code;
+    api_path(&path, "rounds", NULL, NULL);
+    if (job != NULL)
+        query_append(&path, "job", reference);
+    if (status != NULL)
+        query_append(&path, "status", status);
+    code = rest_list(invocation, path.data, "rounds", limit, ret);
+    buffer_deinit(&path);
+    return code;
+}
+
+int round_resolve(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE])
+{
+    static const char prefix[] = "exec_";
+    cJSON *answer;
+    if (strncmp(text, prefix, sizeof prefix - 1) == 0)
+        return resolve_execution(invocation, text, ret);
+    int code = list_rounds(invocation, text, NULL, 1, &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+    const char *id = member_string(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "rounds"), 0), "id");
+    if (id == NULL)
+        complain(NULL, "job \"%s\" has no round; chronosctl job trigger begins one", text);
+    code = id != NULL ? resolve_execution(invocation, id, ret) : EXIT_CODE_NOT_FOUND;
+    cJSON_Delete(answer);
+    return code;
+}
+
+/* --- list --- */
+
+static void add_row(struct invocation *invocation, struct table *table, const cJSON *round)
+{
+    const char *status = member_string(round, "status");
+    struct buffer text;
+    buffer_init(&text, CELL_TEXT_MAX);
+    table_cell(table, CELL_PLAIN, member_string(round, "id"));
+    table_cell(table, CELL_PLAIN, step_name(round));
+    time_cell(invocation, table, round, "scheduled_time");
+    table_cell(table, CELL_PLAIN, member_string(round, "trigger"));
+    table_cell(table, show_status_style(status), member_is(round, "reason", "approval") ? "approval" : status);
+    add_elapsed_cell(invocation, table, round);
+    step_counts_append(cJSON_GetObjectItemCaseSensitive(round, "counts"), &text);
+    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
+    buffer_clear(&text);
+    step_values_append(cJSON_GetObjectItemCaseSensitive(round, "params"), &text);
+    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
+    buffer_deinit(&text);
+}
+
+static int show_table(struct invocation *invocation, const cJSON *rounds)
+{
+    static const char *const columns[] = {"ID",       "JOB",   "SCHEDULED",  "TRIGGER", "STATUS",
+                                          "DURATION", "STEPS", "PARAMETERS", NULL};
+    struct table table;
+    const cJSON *round;
+    table_init(&table, columns);
+    table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : CELL_WIDTH_MAX;
+    cJSON_ArrayForEach(round, rounds)
+        add_row(invocation, &table, round);
+    return invocation_table(invocation, &table);
+}
+
+static int run_round_list(struct invocation *invocation)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const cJSON *round;
+    cJSON *answer;
+    int code = list_rounds(invocation, arguments_text(arguments, "job"), arguments_text(arguments, "status"),
+                           arguments_number(arguments, "limit", LIST_DEFAULT), &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+    const cJSON *rounds = cJSON_GetObjectItemCaseSensitive(answer, "rounds");
+    if (invocation->format == FORMAT_TABLE)
+        code = show_table(invocation, rounds);
+    else if (invocation->format != FORMAT_NAME)
+        code = invocation_show(invocation, answer);
+    else
+        cJSON_ArrayForEach(round, rounds)
+            code = round_show(invocation, round, false);
+    if (!arguments_has(arguments, "limit") && invocation->format == FORMAT_TABLE && invocation->out_is_terminal &&
+        member_string(answer, "next_cursor") != NULL)
+        complain(NULL, "these are the newest %d; --limit shows more", cJSON_GetArraySize(rounds));
+    cJSON_Delete(answer);
+    return code;
+}
+
+/* --- one --- */
+
+static int run_round_get(struct invocation *invocation)
+{
+    const bool is_whole = arguments_switch(&invocation->arguments, "all", false);
+    const bool waits = arguments_switch(&invocation->arguments, "wait", false);
+    char id[REFERENCE_SIZE];
+    cJSON *round;
+    if (is_whole && waits)
+        return complain_usage("--all cannot be combined with --wait");
+    int code = round_resolve(invocation, invocation->arguments.operands[0], id);
+    if (code == EXIT_CODE_OK && waits)
+        return round_follow(invocation, id);
+    if (code == EXIT_CODE_OK)
+        code = round_get(invocation, id, &round);
+    if (code != EXIT_CODE_OK)
+        return code;
+    code = round_show(invocation, round, is_whole);
+    cJSON_Delete(round);
+    return code;
+}
+
+static int run_round_cancel(struct invocation *invocation)
+{
+    char id[REFERENCE_SIZE];
+    struct buffer path;
+    cJSON *round;
+    int code = round_resolve(invocation, invocation->arguments.operands[0], id);
+    if (code != EXIT_CODE_OK)
+        return code;
+    api_path(&path, "rounds", id, "/cancel");
+    code =
+        rest_json(invocation, NULL, &(struct request){.method = "POST", .path = path.data, .once = true}, &round, NULL);
+    buffer_deinit(&path);
+    if (code != EXIT_CODE_OK)
+        return code;
+    if (invocation->format == FORMAT_TABLE)
+        buffer_appendf(&invocation->out, "round %s %s\n", id, is_terminal(round) ? "cancelled" : "is being cancelled");
+    else
+        code = round_show(invocation, round, false);
+    cJSON_Delete(round);
+    return code;
+}
+
+/* --- flags and help --- */
+
+static const struct flag list_flags[] = {
+    {"job", 'j', FLAG_TEXT, "JOB", "only rounds with a step of this job, also its single runs"},
+    {"status", 0, FLAG_TEXT, "STATUS", "pending, running, success, failed, cancelled or skipped"},
+    {"limit", 0, FLAG_NUMBER, "N", "show at most N rounds, the newest first (default 50)"},
+    WIDE_FLAG,
+    END_OF_FLAGS,
+};
+
+const struct command command_round_list = {
+    .group = "round",
+    .name = "list",
+    .operands = "",
+    .flags = list_flags,
+    .run = run_round_list,
+    .summary = "List the rounds of pipelines, the newest first",
+    .details = "Examples:\n"
+               "  chronosctl round list --status failed\n"
+               "  chronosctl round list --job load\n",
+};
+
+static const struct flag get_flags[] = {
+    {"all", 0, FLAG_SWITCH, NULL, "show each step of a large round"},
+    {"wait", 0, FLAG_SWITCH, NULL, "follow the round to its end; exit code 4 if it does not succeed"},
+    END_OF_FLAGS,
+};
+
+const struct command command_round_get = {
+    .group = "round",
+    .name = "get",
+    .operands = "ROUND",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = get_flags,
+    .run = run_round_get,
+    .summary = "Draw a round, with the status and time of each step",
+    .details = "Lines lead down from a step to those that depend on it. The bars show when each step ran, without the\n"
+               "times in which none did. A round of more than 50 steps is folded around those that need attention.\n"
+               "\n"
+               "Examples:\n"
+               "  chronosctl round get extract\n"
+               "  chronosctl round get exec_01k5 --wait\n",
+};
+
+const struct command command_round_cancel = {
+    .group = "round",
+    .name = "cancel",
+    .operands = "ROUND",
+    .operands_min = 1,
+    .operands_max = 1,
+    .run = run_round_cancel,
+    .summary = "Cancel the open runs of a round, and start no further step",
+    .details = "Example:\n"
+               "  chronosctl round cancel extract\n",
+};
