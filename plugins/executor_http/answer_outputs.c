@@ -75,10 +75,6 @@ static bool take(struct run_outputs *outputs, size_t index, const cJSON *documen
                  size_t why_size)
 {
     const char *name = outputs->items[index].name, *pointer = outputs->items[index].source;
-    char member[80];
-
-    (void)snprintf(member, sizeof(member), "/%.70s", name);
-    pointer = pointer[0] != '\0' ? pointer : member;
     const cJSON *found = find(document, pointer, &text);
     const char *end = skip_value(text), *string = cJSON_GetStringValue(found);
     if (found == NULL || cJSON_IsNull(found) || (string != NULL && has_nul(text, end))) {

@@ -134,7 +134,7 @@ class ValuesTest(TestCase):
         [run] = self.steps.round(first, self.steps.below(first, "http", {"url": self.receiver.url, "body": body})["name"])
         self.assertEqual(run["status"], "success", run)
         self.assertEqual(json.loads(self.receiver.received[-1][3]), [12345678901234567890, NASTY, {"x": 1.5}, True])
-        self.assertEqual(self.steps.run("http", {"url": self.receiver.url}, outputs=["top"])["outputs"], {"top": "-1e3"})
+        self.assertEqual(self.steps.run("http", {"url": self.receiver.url}, outputs={"top": "/top"})["outputs"], {"top": "-1e3"})
         for path, pointer, words in ("/", "/data/gone", "nothing"), ("/", "/none", "null"), ("/", "/nul", "NUL"), ("/plain", "/a", "not JSON"):
             self.assertRegex(self.failure(self.steps.run("http", {"url": self.receiver.url + path}, outputs={"a": pointer})), f"output a is missing.*{words}")
 
