@@ -127,6 +127,17 @@ class OneNode(CtlCase):
             wait_for(lambda: b"recovered" in chat.received[-1][3], "the recovery")
             self.assertEqual(len(chat.received), 2)
 
+    def test_more_failed_calls_than_one_entry_takes(self):
+        self.remind(command="true", enabled=False, retry_policy={"max_attempts": 1})
+        self.add(*[{}] * CALLS_PER_REQUEST_MAX)
+        self.add({})
+        self.node.patch("/api/v1/jobs/remind", {"params": {"needed": {"type": "text"}}, "command": "false", "enabled": True})
+        self.wait_counts(failed=CALLS_PER_REQUEST_MAX + 1)
+        self.node.post("/api/v1/jobs/remind/disable")
+        self.assertEqual(self.node.post(f"{CALLS}/repeat").json, {"count": CALLS_PER_REQUEST_MAX + 1})
+        self.assertEqual(self.counts(), {"waiting": CALLS_PER_REQUEST_MAX + 1, "running": 0, "failed": 0})
+        self.assertEqual([row["after"] for row in self.node.get("/api/v1/audit?action=call.repeat&limit=1").json["entries"]], [{"all": True}])
+
     def test_limits_of_the_job_and_of_a_group(self):
         answers = threading.Event()
         with Receiver(lambda path, nth: (200 if answers.wait(120) else 500, {}, b"")) as target:

@@ -121,7 +121,14 @@ static enum status read_selection(const struct http_request *request, struct cha
         status = call_name_of_json(group, CALL_GROUP_MAX, "/group", c->group, err);
     c->query =
         (struct call_query){.serial = c->job.serial, .status = CALL_FAILED, .group = group != NULL ? c->group : NULL};
-    buffer_appendf(&c->details, "{\"group\":\"%s\",\"keys\":%d}", c->group, count);
+    struct json_writer w = json_writer_on(&c->details);
+    json_object_begin(&w);
+    json_member_bool(&w, "all", keys == NULL && group == NULL);
+    if (group != NULL)
+        json_member_string(&w, "group", c->group);
+    if (keys != NULL)
+        json_member_int(&w, "keys", count);
+    json_object_end(&w);
     return status;
 }
 
