@@ -10,7 +10,7 @@ const errorOf = (problem, pointer) => problem?.errors?.filter((one) => one.field
 function helpOf({type, description, pattern, min, max, job, default: preset}) {
   const range = [min !== undefined && `from ${min}`, max !== undefined && `up to ${max}`].filter(Boolean).join(" ");
   const rule = [{number: "a number", date: "a date such as 2026-12-31", json: "JSON"}[type], range, pattern && `matches ${pattern}`].filter(Boolean).join(", ");
-  const origin = job && `From ${job}. Empty: as in the round that this run repairs${preset === undefined ? "" : `, or else ${valueText(preset)}`}`;
+  const origin = job && `Declared by ${job}. Empty: as in the round that this run repairs${preset === undefined ? "" : `, or else ${valueText(preset)}`}`;
   return [description?.replace(/\.$/, ""), rule && capital(rule), origin].filter(Boolean).map((one) => `${one}.`).join(" ");
 }
 

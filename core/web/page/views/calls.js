@@ -84,7 +84,7 @@ function List({job, query, now}) {
   );
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), " / ", h(JobLink, {name: job.name})),
-    h(Title, {actions, lead: `${number(waiting)} waiting, ${number(running)} running, ${number(failed)} failed. Each call starts the job once, at its own time.`}, `Calls of ${job.name}`),
+    h(Title, {actions, lead: `${number(waiting)} waiting, ${number(running)} running, ${number(failed)} failed. A call starts the job at a time of its own.`}, `Calls of ${job.name}`),
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     !calls ? h(Waiting, {what: "the calls", error})
       : calls.length > 0 ? h(Table, {isPlain: true, columns: ["Key and group", "Due", "State", "Parameters", ""], rows: calls.map((one) => toRow(one, {onRepeat, onRemove}, now))})

@@ -79,6 +79,7 @@ function Trouble({item, blocked, now}) {
   const {job_name: name, health} = item;
   const {state, execution} = health;
   const isQuarantined = item.kind === "quarantined";
+  const isOfCalls = state === "failing" && item.execution?.trigger === "call"; // a trigger would not repeat them
   return h("li", {className: "trouble"},
     h("div", null,
       h("h3", null, h(Mark, {of: healthMark(health)}), h(JobLink, {name})),
@@ -90,7 +91,8 @@ function Trouble({item, blocked, now}) {
       blocked.length > 0 && h("p", {className: "blocked"}, h(Mark, {of: "miss"}), "It blocks ", joined(blocked.map((one) => h(JobLink, {name: one.job_name})))),
     ),
     h("div", {className: "actions"},
-      ["failing", "missed", "silent"].includes(state) && !isQuarantined && h(Action, {onClick: () => runNow(name, execution || ""), "aria-label": `Run now: ${name}`}, "Run now"),
+      ["failing", "missed", "silent"].includes(state) && !isQuarantined && !isOfCalls && h(Action, {onClick: () => runNow(name, execution || ""), "aria-label": `Run now: ${name}`}, "Run now"),
+      isOfCalls && h("a", {className: "button", href: `#/jobs/${name}/calls`, "aria-label": `See the calls of ${name}`}, "See the calls"),
       execution && h("a", {className: "button", href: `#/runs/${execution}`, "aria-label": `See the run of ${name}`}, "See the run"),
       execution && blocked.length > 0 && h("a", {className: "button", href: `#/rounds/${execution}`, "aria-label": `See the round of ${name}`}, "See the round"),
       isQuarantined && h(Action, {onClick: () => enable(name), "aria-label": `Enable ${name}`}, "Enable"),

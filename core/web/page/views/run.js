@@ -109,7 +109,7 @@ export function Run({name: id, query, now}) {
   const reason = run.exit_code === null ? run.error && !title.includes(run.error) && run.error : beyondExit(run);
   return h(Fragment, null,
     h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href}, name)),
-    h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, now})}, h(Mark, {of: kind(run)}), title),
+    h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
     h(Facts, {of: facts(run, good, now)}),
     h(Approval, {run, now}),
     h(Values, {title: "Parameters", of: run.params}),
