@@ -47,6 +47,7 @@ struct edit {
     struct api *api; /* counts the bytes of `text` until the edit ends */
     const struct caller *caller;
     bool dry_run, cancel, force;
+    bool is_brief;          /* see subrequest_set_brief */
     bool keeps_cron_line;   /* of a deletion */
     struct id copy;         /* the job takes over the copies with this id; zero: none */
     bool allows_past;       /* the job may have times that have passed */

@@ -230,34 +230,44 @@ static bool show_names(const struct edit *edit, struct buffer *body)
     return true;
 }
 
+static bool write_masked(const struct edit *edit, const struct edit_next *next, cJSON *json, bool differs,
+                         struct buffer *body)
+{
+    const struct plugin_registry *registry = edit->api->config.registry;
+    const bool done = masks_apply(registry, json, PLUGIN_READER_KNOWN) &&
+                      (!differs || tell_hidden_change(registry, json, next->before.document)) &&
+                      (edit->kind == EDIT_REPLAY ||
+                       (cJSON_AddBoolToObject(json, "enabled", edit->written.enabled) != NULL &&
+                        add_disabled_reason(json, edit, next) && add_depends(json, edit) && add_ping_url(json, edit)));
+    if (done)
+        json_print(body, json);
+    return done && show_names(edit, body);
+}
+
 /* Writes the document with secrets masked. If nothing would change, adds the job's ETag, because the client sees only
  * masks and cannot compare. That answer has no warnings: chronosctl 0.1.0 compares its members with those of the
  * job. */
 bool edit_write_preview(const struct edit *edit, const struct edit_next *next, struct buffer *body,
                         char headers[EDIT_HEADERS_SIZE])
 {
-    const struct plugin_registry *registry = edit->api->config.registry;
     const struct buffer *document = &edit->written.document;
     const cJSON *before = next->before.document;
     struct error err;
     cJSON *json = NULL;
     headers[0] = '\0';
-    bool done = document->failed == STATUS_OK && json_parse(document->data, document->size, &json, &err) == STATUS_OK;
+    const bool is_brief = edit->is_brief && edit->ping_key[0] == '\0';
+    bool done = document->failed == STATUS_OK &&
+                ((is_brief && before == NULL) || json_parse(document->data, document->size, &json, &err) == STATUS_OK);
     bool differs = done && before != NULL && !json_equal(json, before);
     if (done && before != NULL && !differs && !next->before.depends_differ &&
         next->before.enabled == edit->written.enabled)
         etag_header(next->before.version, headers);
-    done = done && masks_apply(registry, json, PLUGIN_READER_KNOWN) &&
-           (!differs || tell_hidden_change(registry, json, before)) &&
-           (edit->kind == EDIT_REPLAY ||
-            (cJSON_AddBoolToObject(json, "enabled", edit->written.enabled) != NULL &&
-             add_disabled_reason(json, edit, next) && add_depends(json, edit) && add_ping_url(json, edit)));
-    if (done) {
-        json_print(body, json);
-        done = show_names(edit, body);
-        if (headers[0] == '\0' && !job_warnings_empty(&edit->warnings))
-            job_warnings_append(&edit->warnings, body);
-    }
+    if (is_brief)
+        buffer_append_string(body, "{}");
+    else
+        done = done && write_masked(edit, next, json, differs, body);
+    if (done && headers[0] == '\0' && !job_warnings_empty(&edit->warnings))
+        job_warnings_append(&edit->warnings, body);
     cJSON_Delete(json);
     return done;
 }

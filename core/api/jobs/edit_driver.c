@@ -377,6 +377,7 @@ static void begin(struct api *api, const struct http_request *request, const str
     if (operation == NULL)
         return;
     edit->caller = &operation->caller;
+    edit->is_brief = subrequest_is_brief(&api->subrequests, request->token);
     memcpy(edit->written.by, operation->origin.principal, sizeof edit->written.by);
     if (kind != EDIT_CANCEL && edit->has_key && idempotency_hold(operation, &edit->key, &err) != STATUS_OK)
         operation_refuse(operation, &err);

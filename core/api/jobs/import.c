@@ -17,6 +17,7 @@
 #include "base/job_file_values.h"
 #include "base/scalar.h"
 #include "index/job_filter.h"
+#include "state/selection.h"
 
 enum {
     AT_ONCE = 64,         /* requests of one import */
@@ -114,28 +115,27 @@ static void end_import(struct import *import)
     free(import);
 }
 
+static bool has_text(struct bytes in, const char *text)
+{
+    return in.size > 0 && memmem(in.data, in.size, text, strlen(text)) != NULL;
+}
+
 /* --- results --- */
 
 /* Adds what the client must know of a stored job: a ping_url that its senders lack, and warnings. */
 static void write_news(struct json_writer *w, const struct running *running, struct bytes answer)
 {
-    static const char warned[] = "\"warnings\":", pinged[] = "\"ping_url\":";
+    const struct bytes warnings = document_member(answer, "warnings");
     struct error ignored;
     cJSON *job = NULL;
-    if (memmem(answer.data, answer.size, warned, sizeof warned - 1) == NULL &&
-        memmem(answer.data, answer.size, pinged, sizeof pinged - 1) == NULL)
-        return;
-    if (json_parse(answer.data, answer.size, &job, &ignored) != STATUS_OK) {
+    if (has_text(answer, "\"ping_url\":") && json_parse(answer.data, answer.size, &job, &ignored) != STATUS_OK)
         w->out->failed = STATUS_NO_MEMORY; /* ends the import */
-        return;
-    }
-    const cJSON *warnings = cJSON_GetObjectItemCaseSensitive(job, "warnings");
-    const char *url = job_file_new_ping_url(job, running->ping_url);
+    const char *url = job != NULL ? job_file_new_ping_url(job, running->ping_url) : NULL;
     if (url != NULL)
         json_member_string(w, "ping_url", url);
-    if (warnings != NULL) {
+    if (warnings.size > 0) {
         json_key(w, "warnings");
-        json_tree(w, warnings);
+        json_raw(w, warnings.data, warnings.size);
     }
     cJSON_Delete(job);
 }
@@ -209,11 +209,6 @@ static void end_without_memory(struct import *import)
     arm(import->all);
 }
 
-static bool has_header(const struct http_response *response, const char *name)
-{
-    return response->headers.size > 0 && memmem(response->headers.data, response->headers.size, name, strlen(name));
-}
-
 /* A new job's id is in "Location: /api/v1/jobs/job_...". */
 static void read_id(struct running *running, const struct http_response *response)
 {
@@ -232,7 +227,7 @@ static void take_success(struct running *running, const struct http_response *re
 {
     struct import *import = running->import;
     const bool is_new = running->step == STEP_CREATE;
-    const bool is_same = running->step == STEP_COMPARE && has_header(response, "ETag:") && !running->is_cut;
+    const bool is_same = running->step == STEP_COMPARE && has_text(response->headers, "ETag:") && !running->is_cut;
     if (running->step == STEP_COMPARE && !is_same && !import->dry_run) {
         running->step = STEP_CHANGE;
         return;
@@ -322,11 +317,31 @@ static void read_members(struct running *running, cJSON *json)
         memcpy(running->ping_url, url + url_size - kept, kept); /* the rest is zero */
 }
 
+/* Most lines begin with the name, and have nothing else that the import must know. False: parse the line. A job that is
+ * skipped gets no request, which would find a damaged line. */
+static bool read_plain_name(struct running *running)
+{
+    static const char begin[] = "{\"name\":\"";
+    const struct bytes text = text_of(running);
+    const char *line = text.data;
+    if (running->import->on_conflict == ON_CONFLICT_SKIP || text.size < sizeof begin || line[text.size - 1] != '}' ||
+        memcmp(line, begin, sizeof begin - 1) != 0 || has_text(text, "depends_on") || has_text(text, "ping_url") ||
+        has_text(text, "\\u"))
+        return false;
+    const char *name = line + sizeof begin - 1;
+    const size_t size =
+        strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"); /* to the } */
+    if (name[size] != '"' || size >= sizeof running->name)
+        return false;
+    memcpy(running->name, name, size); /* the rest is zero */
+    return true;
+}
+
 /* Gives the line a free place, unless it must wait for the jobs that it depends on. */
 static void take_line(struct import *import, struct running *running, struct import_line line)
 {
     *running = (struct running){.import = import, .line = line};
-    cJSON *json = parse_line(running);
+    cJSON *json = read_plain_name(running) ? NULL : parse_line(running);
     const cJSON *parents = cJSON_GetObjectItemCaseSensitive(json, "depends_on");
     read_members(running, json);
     if (line.node != NULL || parents == NULL || running->name[0] == '\0') {
@@ -354,7 +369,7 @@ static struct bytes body_of(struct running *running, struct buffer *out)
     if (json == NULL)
         return text_of(running);
     job_file_drop_enabled(json);
-    const bool uses_values = may_cut && memmem(text_of(running).data, running->line.size, "${", 2) != NULL;
+    const bool uses_values = may_cut && has_text(text_of(running), "${");
     if (!import_order_name_changing(&running->import->order, buffer_bytes(&running->import->text), json, uses_values,
                                     running->names_users))
         out->failed = STATUS_NO_MEMORY;
@@ -413,6 +428,8 @@ static void send_request(struct running *running)
         write_result(running, "failed", (struct bytes){"{}", 2}, nothing); /* there is no memory for more */
     } else if (subrequest_expect(&api->subrequests, on_answer, running, &running->token)) {
         request.token = running->token;
+        if (!import->shows_jobs || !is_new)
+            subrequest_set_brief(&api->subrequests, running->token);
         api_ask(api, &import->caller, &request);
     } else {
         arm(import->all); /* tries again; JOB_IMPORTS_MAX imports never have so many requests */

@@ -10,7 +10,7 @@ bool subrequest_expect(struct subrequests *subrequests, subrequest_answered answ
     while (subrequests->askers[at].answered != NULL)
         at++;
     struct subrequest_asker *asker = &subrequests->askers[at];
-    *asker = (struct subrequest_asker){answered, arg, asker->generation + 1};
+    *asker = (struct subrequest_asker){answered, arg, asker->generation + 1, false};
     *ret = (struct http_token){FIRST_SLOT + at, asker->generation};
     subrequests->used++;
     return true;
@@ -26,6 +26,17 @@ static struct subrequest_asker *asker_of(struct subrequests *subrequests, struct
 {
     struct subrequest_asker *asker = &subrequests->askers[token.slot - FIRST_SLOT];
     return asker->answered != NULL && asker->generation == token.generation ? asker : NULL;
+}
+
+void subrequest_set_brief(struct subrequests *subrequests, struct http_token token)
+{
+    asker_of(subrequests, token)->is_brief = true;
+}
+
+bool subrequest_is_brief(struct subrequests *subrequests, struct http_token token)
+{
+    const struct subrequest_asker *asker = subrequest_has(token) ? asker_of(subrequests, token) : NULL;
+    return asker != NULL && asker->is_brief;
 }
 
 void subrequest_forget(struct subrequests *subrequests, struct http_token token)

@@ -15,12 +15,16 @@ struct subrequests {
         subrequest_answered answered; /* NULL: free */
         void *arg;
         uint32_t generation;
+        bool is_brief;
     } askers[SUBREQUESTS_MAX];
 };
 
 /* The token for a request. False: too many wait. */
 must_use bool subrequest_expect(struct subrequests *subrequests, subrequest_answered answered, void *arg,
                                 struct http_token *ret);
+/* The asker needs only the headers of a dry run, and of the job only its warnings and ping_url. */
+void subrequest_set_brief(struct subrequests *subrequests, struct http_token token);
+bool subrequest_is_brief(struct subrequests *subrequests, struct http_token token); /* accepts any token */
 void subrequest_forget(struct subrequests *subrequests,
                        struct http_token token); /* the asker wants no answer any more */
 bool subrequest_has(struct http_token token);    /* whether the token is one of these */
