@@ -66,6 +66,25 @@ class Batches(CtlCase):
         self.assertIn(f"1 replaced, {len(jobs) - 1} unchanged", self.out("job", "import", "-f", path, "--on-conflict", "replace"))
         self.assertEqual(self.job("j5")["config"]["command"], "false")
 
+    def test_values_that_change_together(self):
+        def files(output):
+            return [*plain(), {"name": "maker", "schedule": "@manually", "command": "true", "outputs": [output]},
+                    {"name": "child", "depends_on": ["maker"], "command": {"command": "true", "env": {"A": "${output:maker.%s}" % output}}}]
+
+        def imported(output, query):
+            text = "".join(json.dumps(job) + "\n" for job in files(output)[COUNT:])
+            answer = self.node.post(f"/api/v1/jobs:import?on_conflict=replace{query}", text)
+            return [json.loads(line)["result"] for line in answer.body.splitlines()]
+
+        self.assertEqual(imported("a", "&dry_run=true"), ["created"] * 2)
+        for command, output in ((("apply",), "a"), (("apply",), "b"), (("import", "--on-conflict", "replace"), "c")):
+            for dry_run in (("--dry-run",), ()):
+                self.ctl("job", *command, "-f", self.lines(files(output)), *dry_run)
+            self.assertEqual(self.job("child")["config"]["env"], {"A": "${output:maker.%s}" % output})
+        for query in ("&dry_run=true", ""):
+            self.assertEqual(imported("d", query), ["replaced"] * 2)
+        self.assertEqual(self.job("maker")["outputs"], ["d"])
+
     def test_more_than_one_batch(self):
         """BATCH_BYTES_MAX ends the batches of the first file, BATCH_JOBS_MAX those of the second."""
         jobs = plain(description="x" * 500, command="true # " + "x" * 6000)

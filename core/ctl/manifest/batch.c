@@ -6,6 +6,7 @@
 
 #include "base/json.h"
 #include "ctl/terminal/show.h"
+#include "state/selection.h"
 
 struct batch {
     struct invocation *invocation;
@@ -104,12 +105,32 @@ static enum batch_outcome outcome_of(const char *word)
     return outcome;
 }
 
-static void take_line(struct batch *batch, const char *text, size_t size)
+/* `members` ends with NULL. NULL: out of memory. */
+static cJSON *parse_members(struct bytes object, const char *const *members)
 {
+    cJSON *json = cJSON_CreateObject();
+    for (; json != NULL && *members != NULL; members++)
+        (void)cJSON_AddItemToObjectCS(json, *members, document_member_parse(object, *members)); /* false: absent */
+    return json;
+}
+
+/* Parses only what the caller reads, because whole jobs take as long here as the server takes to store them. */
+static cJSON *parse_line(const struct batch *batch)
+{
+    static const char *const members[] = {"line", "result", "warnings", NULL};
+    const struct bytes text = buffer_bytes(&batch->rest), job = document_member(text, "job");
     struct error ignored; /* the item stays without a result */
     cJSON *line = NULL;
-    if (json_parse(text, size, &line, &ignored) != STATUS_OK)
-        return;
+    if (batch->options.members == NULL || job.size == 0)
+        return json_parse(text.data, text.size, &line, &ignored) == STATUS_OK ? line : NULL;
+    if ((line = parse_members(text, members)) != NULL)
+        (void)cJSON_AddItemToObjectCS(line, "job", parse_members(job, batch->options.members)); /* false: it is NULL */
+    return line;
+}
+
+static void take_line(struct batch *batch)
+{
+    cJSON *line = parse_line(batch);
     const double number = cJSON_GetNumberValue(cJSON_GetObjectItemCaseSensitive(line, "line"));
     struct batch_item *item =
         number >= 1 && number <= (double)(batch->end - batch->first) ? &batch->items[(size_t)number - 1] : NULL;
@@ -133,7 +154,7 @@ static bool take_piece(void *arg, const char *data, size_t size)
         buffer_append(&batch->rest, data, (size_t)(end - data));
         if (batch->rest.failed != STATUS_OK)
             return false;
-        take_line(batch, batch->rest.data, batch->rest.size);
+        take_line(batch);
         buffer_clear(&batch->rest);
     }
     buffer_append(&batch->rest, data, size);

@@ -24,6 +24,7 @@ struct batch_options {
     bool dry_run;
     bool is_restored; /* see struct item_request */
     bool shows_jobs;  /* each line has the member `job`; otherwise only those of jobs with `ping` are sure to */
+    const char *const *members; /* the only ones of `job` that the caller reads, up to a NULL; NULL: all */
     bool (*wants)(const void *arg, size_t at); /* false: leave the item out. NULL: all jobs */
     const void *arg;
 };

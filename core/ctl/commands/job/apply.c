@@ -215,6 +215,19 @@ static int apply_item(struct invocation *invocation, const struct manifest *mani
     return code;
 }
 
+static struct batch *begin_batches(struct invocation *invocation, const struct manifest *manifest, const cJSON *plan)
+{
+    static const char *const for_text[] = {"name",      "id",         "next_run",        "ping_url",
+                                           "placement", "autonomous", "disabled_reason", NULL};
+    const bool is_whole = plan == NULL && (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML);
+    const struct batch_options options = {
+        .on_conflict = "replace",
+        .dry_run = plan != NULL || arguments_switch(&invocation->arguments, "dry-run", false),
+        .shows_jobs = true,
+        .members = is_whole ? NULL : for_text};
+    return batch_new(invocation, manifest, &options);
+}
+
 /* Prints what a batch has done with the job. False: the job needs requests of its own. */
 static bool show_batched(struct invocation *invocation, const struct manifest *manifest, struct manifest_item *item,
                          struct batch_result result, const cJSON *plan, int *ret_code)
@@ -244,10 +257,7 @@ static int apply_items(struct invocation *invocation, struct manifest *manifest,
     int code = manifest_sort_for_server(invocation, manifest);
     if (code != EXIT_CODE_OK)
         return code;
-    const bool dry_run = plan != NULL || arguments_switch(&invocation->arguments, "dry-run", false);
-    struct batch *batch =
-        batch_new(invocation, manifest,
-                  &(struct batch_options){.on_conflict = "replace", .dry_run = dry_run, .shows_jobs = true});
+    struct batch *batch = begin_batches(invocation, manifest, plan);
     for (size_t i = 0; i < manifest->count && code != EXIT_CODE_UNREACHABLE; i++) {
         int one = EXIT_CODE_OK;
         if (!show_batched(invocation, manifest, &manifest->items[i], batch_take(batch, i), plan, &one))
