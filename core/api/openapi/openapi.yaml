@@ -1384,8 +1384,6 @@ types:
     job_id: JobId
     job_name: text
     job_version: integer
-    params?: map of any - values of its parameters
-    outputs?: map of any - named values for the jobs after it
     scheduled_time: time - the due time
     trigger: RunTrigger
     status: RunStatus
