@@ -1428,8 +1428,8 @@ types:
     state: waiting|approved|refused|timed_out|withdrawn - withdrawn if the run ended without a decision
     role: Role - the least one that may decide
     others_only: boolean
-    triggered_by: text or null - who started the round
-    requested_by: list of text - also who resumed or replayed it; others_only bars them
+    triggered_by: text or null - the first of requested_by
+    requested_by: list of text - who triggered, resumed or replayed the round; others_only bars them
     expires_at: time or null
     by: text or null - who decided
     at: time or null
