@@ -22,10 +22,12 @@ function watch(value, place) {
   }}));
   return shown.get(value);
 }
-const ask = window.fetch;
+const ask = window.fetch, parse = JSON.parse, places = new Map();
+JSON.parse = (text, revive) => (places.has(text) && !revive ? watch(parse(text), places.get(text)) : parse(text, revive));
 window.fetch = async (url, options) => {
-  const answer = await ask(url, options), json = answer.json;
-  answer.json = async () => watch(await json.call(answer), [options?.method || "GET", answer.url, answer.status]);
+  const answer = await ask(url, options), {json, text} = answer, place = [options?.method || "GET", answer.url, answer.status];
+  answer.json = async () => watch(await json.call(answer), place);
+  answer.text = () => text.call(answer).then((body) => (places.set(body, place), body));
   return answer;
 };
 """

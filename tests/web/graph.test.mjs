@@ -84,7 +84,7 @@ test("declarations pass through the editor's fields unchanged", () => {
   const params = {
     region: {type: "text", choices: ["eu", "12"], pattern: "\\w+", default: "12", description: "Where"},
     note: {type: "text", default: ""},
-    rows: {type: "number", choices: [0, 5], min: 0, max: 9, default: 0},
+    rows: {type: "number", choices: [0, 5], pattern: "\\d", min: 0, max: 9, default: 0},
     day: {type: "date", min: "2026-01-01"},
     dry: {type: "boolean", default: false},
     extra: {type: "json", default: {a: [1]}},

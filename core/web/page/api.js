@@ -118,6 +118,16 @@ async function sendSurely(method, path, options) {
   }
 }
 
+const WITH_VALUES = /^(executions|rounds|approvals)|^jobs\/[^/]+\/(executions|calls|params)/;
+
+/** Numbers in parameters and outputs can have more digits than JavaScript's. They become objects that JSON.stringify writes as they came. */
+function keepDigits(name, value, context) {
+  const isLong = typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER && name !== "fencing_number";
+  return isLong && context ? /** @type {any} */ (JSON).rawJSON(context.source) : value;
+}
+
+const parse = (text, path) => JSON.parse(text, WITH_VALUES.test(path) && /\d{16}/.test(text) ? /** @type {any} */ (keepDigits) : undefined);
+
 let batches = 0;
 
 /** Does many requests, after which the page asks for its data once instead of after each. @template T @param {() => Promise<T>} work */
@@ -144,7 +154,7 @@ export async function call(method, path, body, options = {}) {
   if (body) all["Content-Type"] = "application/json";
   if (method === "POST") all["Idempotency-Key"] = newKey();
   const response = await sendSurely(method, path, {body: body && JSON.stringify(body), headers: all, signal});
-  const answer = response.status === 204 ? null : await response.json();
+  const answer = response.status === 204 ? null : parse(await response.text(), path);
   const isQuestion = method === "GET" || path.startsWith("schedules/") || path.endsWith("?dry_run=true");
   if (!isQuestion && batches === 0) tell("all");
   return answer;

@@ -4,7 +4,7 @@ const text = (one) => (one === undefined ? "" : typeof one === "string" ? one : 
 
 /** A text as a value of this type. What is not one stays text, and the daemon says why. */
 function typed(type, written) {
-  if (type === "text" || type === "date") return written;
+  if (type === "text" || type === "date" || /\d{16}/.test(written)) return written; // JavaScript would round such a number
   try {
     return JSON.parse(written);
   } catch {
@@ -29,7 +29,7 @@ function writeDeclaration(row) {
   return {
     type,
     ...(choices.length > 0 && {choices}),
-    ...(type === "text" && row.pattern && {pattern: row.pattern}),
+    ...(type !== "boolean" && type !== "json" && row.pattern && {pattern: row.pattern}),
     ...bound("min"),
     ...bound("max"),
     ...((row.default || (row.isEmptyDefault && type === "text")) && {default: typed(type, row.default)}),

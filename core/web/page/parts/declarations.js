@@ -16,6 +16,7 @@ function withMember(object, name, value) {
 
 function Declaration({row, number, error, onChange, onRemove}) {
   const field = (name, label, more) => h(Field, {label, value: row[name], onChange: (event) => onChange({...row, [name]: event.target.value}), ...more});
+  const hasChoices = row.type !== "boolean" && row.type !== "json";
   const hasRange = row.type === "number" || row.type === "date";
   return h("fieldset", {className: "declaration"},
     h("legend", null, `Parameter ${number}`),
@@ -23,8 +24,8 @@ function Declaration({row, number, error, onChange, onRemove}) {
       field("name", "Its name", {required: true, placeholder: "region"}),
       h(Field, {label: "Type"}, (common) => h("select", {...common, value: row.type, onChange: (event) => onChange({...row, type: event.target.value})}, TYPES.map((one) => h("option", {key: one}, one)))),
       h(Lines, {label: "Default", value: row.default.split("\n"), onChange: (lines) => onChange({...row, default: lines.join("\n")})}),
-      row.type !== "boolean" && row.type !== "json" && h(Lines, {label: "Choices, one a line", value: row.choices, onChange: (choices) => onChange({...row, choices})}),
-      row.type === "text" && field("pattern", "Pattern", {placeholder: "[a-z]+"}),
+      hasChoices && h(Lines, {label: "Choices, one a line", value: row.choices, onChange: (choices) => onChange({...row, choices})}),
+      hasChoices && field("pattern", "Pattern"),
       hasRange && field("min", "At least"),
       hasRange && field("max", "At most"),
     ),

@@ -8,7 +8,7 @@ import {valueText} from "./values.js";
 const errorOf = (problem, pointer) => problem?.errors?.filter((one) => one.field === pointer).map((one) => one.message).join("; ") || undefined;
 
 function helpOf({type, description, pattern, min, max, job, default: preset}) {
-  const range = [min !== undefined && `from ${min}`, max !== undefined && `up to ${max}`].filter(Boolean).join(" ");
+  const range = [min !== undefined && `from ${valueText(min)}`, max !== undefined && `up to ${valueText(max)}`].filter(Boolean).join(" ");
   const rule = [{number: "a number", date: "a date such as 2026-12-31", json: "JSON"}[type], range, pattern && `matches ${pattern}`].filter(Boolean).join(", ");
   const origin = job && `Declared by ${job}. Empty: as in the round that this run repairs${preset === undefined ? "" : `, or else ${valueText(preset)}`}`;
   return [description?.replace(/\.$/, ""), rule && capital(rule), origin].filter(Boolean).map((one) => `${one}.`).join(" ");
