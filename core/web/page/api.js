@@ -219,7 +219,7 @@ async function listen(signal) {
   signal.addEventListener("abort", end);
   let timer = 0;
   try {
-    const response = await send("GET", "events?topic=job,run,cluster,host&every=1s", {signal: stop.signal});
+    const response = await send("GET", "events?topic=job,run,round,cluster,host&every=1s", {signal: stop.signal});
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     tell("all"); // what happened before is not told
     for (let text = ""; ; ) {

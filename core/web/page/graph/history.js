@@ -9,7 +9,7 @@ import {brief, elapsed, markOf, roundMark, roundWords, tally, tallyWords} from "
 const [NAMES, COLUMN] = [150, 28]; // the least pixels for the names, and those for a round
 const ROUNDS_MAX = 30;
 const ROWS = 40; // before "Show all"
-const MANY_STEPS = 300; // with more, the grid is read every 30 s, not at each change
+const MANY_STEPS = 300; // with more, the grid is read when a round begins or ends, not after each run
 
 /** For each round, the steps that it has of each box. */
 function cellsOf(rounds, boxes, steps) {
@@ -65,7 +65,7 @@ function Grid({rounds, boxes, steps, here, now}) {
 export function History({job, boxes, steps, here = "", now}) {
   const [ref, width] = useWidth();
   const limit = Math.min(ROUNDS_MAX, Math.max(1, Math.floor((width - NAMES) / COLUMN)));
-  const {data, error} = useApi(width ? `rounds?job=${job}&steps=true&limit=${limit}` : null, {topics: steps.length > MANY_STEPS ? [] : ["run"]});
+  const {data, error} = useApi(width ? `rounds?job=${job}&steps=true&limit=${limit}` : null, {topics: steps.length > MANY_STEPS ? ["round"] : ["run", "round"]});
   const rounds = useMemo(() => data && data.rounds.slice(0, limit).reverse(), [data, limit]);
   return h("section", {ref},
     h("div", {className: "title"}, h("h2", null, "Rounds"), h("a", {href: `#/rounds?job=${steps.find((step) => step.job_id === job)?.job_name || job}`}, "All rounds")),

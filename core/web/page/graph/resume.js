@@ -15,13 +15,13 @@ function usePreview(path, body) {
   const [preview, setPreview] = useState(null);
   useEffect(() => {
     const stop = new AbortController();
-    call("POST", `${path}?dry_run=true`, JSON.parse(asked), {signal: stop.signal}).then(({steps}) => setPreview({steps}), (error) => stop.signal.aborted || setPreview({error}));
+    call("POST", `${path}?dry_run=true`, JSON.parse(asked), {signal: stop.signal}).then(({steps, is_truncated: isCut}) => setPreview({steps, isCut}), (error) => stop.signal.aborted || setPreview({error}));
     return () => stop.abort();
   }, [path, asked]);
   return preview;
 }
 
-function Preview({steps}) {
+function Preview({steps, isCut}) {
   const changed = steps.filter((step) => step.changed && ["run", "follow"].includes(step.action));
   const names = (all) => some(all.map(nameOf), NAMED);
   return h(Fragment, null,
@@ -31,6 +31,7 @@ function Preview({steps}) {
         return own.length > 0 && h("div", {key: action}, h("dt", null, words), h("dd", null, action === "keep" && own.length > NAMED ? count(own.length, "step") : names(own)));
       }),
     ),
+    isCut && h("p", {className: "quiet"}, "The round has more steps than this preview."),
     changed.length > 0 && h("p", {className: "notice"}, h("strong", null, `Changed since this round: ${names(changed)}.`), " Jobs run as they are now."),
   );
 }

@@ -11,7 +11,7 @@ import {JobLink, Mark, Title, Waiting} from "../parts/parts.js";
 import {Table} from "../parts/table.js";
 import {Chosen} from "./round.js";
 
-const MANY_JOBS = 1000; // with more, the pipeline is read every 30 s, not after each run
+const MANY_JOBS = 1000; // with more, the pipeline is read when a round begins or ends, not after each run
 
 function Newest({name, now}) {
   const round = useApi(`rounds?job=${name}&limit=1`, {topics: ["run"]}).data?.rounds[0];
@@ -41,7 +41,7 @@ function Whole({name, pipeline, now}) {
 
 export function Pipeline({name, now}) {
   const [isLarge, setLarge] = useState(false);
-  const {data, error} = useApi(`jobs/${name}/pipeline`, {topics: isLarge ? [] : ["job", "run"]});
+  const {data, error} = useApi(`jobs/${name}/pipeline`, {topics: isLarge ? ["round"] : ["job", "run"]});
   useEffect(() => setLarge(data?.steps.length > MANY_JOBS), [data]);
   return data ? h(Whole, {name, pipeline: data, now}) : h(Waiting, {what: `job ${name}`, error});
 }
@@ -69,7 +69,7 @@ function toRow(round, now) {
 
 export function Rounds({query, now}) {
   const [filter, setFilter] = useFilter({job: "", status: ""}, query, "rounds");
-  const {pages, error, older} = usePages("rounds", filter, now, ["run"]);
+  const {pages, error, older} = usePages("rounds", filter, now, ["run", "round"]);
   const rounds = pages.flatMap((page) => page.rounds);
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),

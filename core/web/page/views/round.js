@@ -133,6 +133,7 @@ function Whole({round, first, now}) {
     h(Head, {round, counts, onAsk: setAsked}),
     h(Facts, {of: facts(round, now)}),
     round.lost_parts && h("p", {className: "notice"}, "Parts of this round are no longer stored, so it cannot be resumed."),
+    round.is_truncated && h("p", {className: "notice"}, "This round is too large to show in full: some steps, lines or outputs are left out."),
     waiting.map(({execution_id: id}) => h(ApprovalOf, {key: id, id, now})),
     h(Graph, {steps, boxes, chosen, onChoose: choose, now}),
     h(Chosen, {box, inner},
@@ -149,7 +150,7 @@ function Whole({round, first, now}) {
 
 export function RoundView({name: id, query, now}) {
   const [isLarge, setLarge] = useState(false); // and has ended: the runs of other jobs are no reason to read it again
-  const {data: round, error} = useApi(`rounds/${id}`, {topics: isLarge ? [] : ["run"], everyMs: isLarge ? 10000 : undefined});
+  const {data: round, error} = useApi(`rounds/${id}`, {topics: isLarge ? ["round"] : ["run", "round"]});
   useEffect(() => setLarge(Boolean(round) && !isOpen(round) && round.steps.length > 1000), [round]);
   return round ? h(Whole, {round, first: query.get("step"), now}) : h(Waiting, {what: "round with this id", error, list: "rounds"});
 }
