@@ -5,6 +5,7 @@ import unittest
 
 from harness import BUILD, Node, TestCase, wait_for
 from members import Cluster
+from values import Steps
 
 PROBE = BUILD / "tests" / "plugins" / "executor_probe.so"
 EXECUTOR = f"  probe: {{}}\nplugins: {{load: [{{path: {PROBE}, isolation: in_process}}]}}\n"  # the end of `executors:`
@@ -16,7 +17,7 @@ class ReattachTest(TestCase):
         self.addCleanup(self.node.close)
         self.node.start()
         self.gate = self.node.work / "gate"
-        self.node.create(name="away", schedule="@manually", executor="probe", config={"act": "detached", "gate": str(self.gate)})
+        Steps(self.node).create("probe", {"act": "detached", "gate": str(self.gate)}, name="away", outputs=["state"], retry_policy=None)
         self.run_id = self.node.trigger("away")["id"]
         wait_for(lambda: self.node.execution(self.run_id)["status"] == "running", "the run")
         store = self.node.data_dir / "local" / "data.mdb"
@@ -30,7 +31,7 @@ class ReattachTest(TestCase):
         self.assertEqual(self.node.execution(self.run_id)["status"], "running")
         self.gate.touch()
         ended = self.node.ended(self.run_id)
-        self.assertEqual((ended["status"], len(ended["attempts"])), ("success", 1), ended)
+        self.assertEqual((ended["status"], len(ended["attempts"]), ended.get("outputs")), ("success", 1, {"state": "done"}), ended)
         self.assertEqual(self.node.stop(), 0)
         self.node.start()
         self.assertNotIn("looking for runs", self.node.log())

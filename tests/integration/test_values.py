@@ -11,7 +11,7 @@ from urllib.parse import parse_qs, unquote, urlsplit
 
 from agents import LISTENS
 from fleet import Fleet
-from harness import ROOT, Node, Receiver, TestCase
+from harness import ROOT, Node, Receiver, TestCase, wait_for
 from values import NASTY, Steps
 
 SECRET = "open-sesame-4711"
@@ -179,6 +179,16 @@ class ValuesTest(TestCase):
         self.assertEqual(runs[0]["outputs"], {"text": NASTY, "big": "0" * 15000})
         self.assertRegex(runs[0]["output"], "^[0-9a-f]{32}\n$")
         self.assertEqual([run["output"] for run in runs[1:]], [runs[0]["output"], 2 * NASTY + "web-1" + runs[0]["output"]])
+
+    def test_outputs_outlive_the_agent(self):
+        gate, agent = self.fleet.folder / "go", self.fleet.agents["web-1"]
+        os.mkfifo(gate)
+        run = self.steps.trigger(self.steps.create("shell", {"command": f'cat {gate} >"$CHRONOS_OUTPUTS"'}, outputs=["a"], placement={"hosts": ["web-1"]}))
+        wait_for(lambda: self.node.execution(run)["status"] == "running", "the run")
+        agent.kill9()
+        gate.write_text("a=1")
+        agent.start()
+        self.assertEqual(self.node.ended(run).get("outputs"), {"a": "1"})
 
     def test_skip_exit_codes_need_no_outputs_and_no_retry(self):
         for placement in None, {"hosts": ["web-1"]}:

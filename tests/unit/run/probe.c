@@ -59,6 +59,8 @@ static void complete(struct probe *probe, uint64_t token, int32_t outcome, const
     result.outcome = outcome;
     result.exit_code = outcome == CHRONOS_OUTCOME_SUCCESS ? 0 : outcome == CHRONOS_OUTCOME_FAILED ? 3 : -1;
     result.message = message;
+    result.attributes = &(struct chronos_kv){{"state", 5}, {"done", 4}};
+    result.n_attributes = 1;
     int32_t code = probe->host->ops->complete(probe->host, token, &result);
     note(probe, "completed %d", (int)code);
 }
