@@ -1407,6 +1407,8 @@ types:
     typical_ms?: integer or null - with overview=true; usual duration of the job
     context?: any - events of a notification
     approval?: RunApproval
+    params?: map of any
+    outputs?: map of any - of a success; `output` is the text that the run has printed
     call?: RunCall - with the trigger call
     host?: text or null - of a job that runs on one host
     hosts?: RoundCounts - of a job that runs on all its hosts
