@@ -1,0 +1,206 @@
+# ctest: once release timeout=600
+"""Pipelines in the web page: the graph, resume, parameters, approval, calls, and their fields in the editor."""
+import unittest
+
+from harness import wait_for
+from web_page import MARKUP, Guarded, PageCase
+
+HOSTILE = f"{MARKUP} \"q\" $(id) ${{file:/etc/hostname}}\nsecond line"
+BOXES = "return [...document.querySelectorAll('.box')].map((box) => box.getAttribute('aria-label'))"
+
+
+class Pipelines(PageCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.node = Guarded().__enter__()
+        cls.addClassCleanup(cls.node.__exit__, None, None, None)
+        cls.node.headers = {"Authorization": f"Bearer {cls.node.token}"}
+
+    def visit(self, view, token=None):
+        """Opens a view as ana, or as the owner of the token."""
+        self.origins.add(f"http://127.0.0.1:{self.node.port}")
+        self.browser.open(f"http://127.0.0.1:{self.node.port}/web/icon.svg")
+        self.browser.script("sessionStorage.setItem('chronos.token', arguments[0])", token or self.node.token)
+        return self.show(self.node, view)
+
+    def box(self, label):
+        """Waits for the box whose label begins so."""
+        found = self.browser.until("return [...document.querySelectorAll('.box')].find((box) => box.getAttribute('aria-label').startsWith(arguments[0]))?.getAttribute('aria-label')", label)
+        self.assertTrue(found, (label, self.browser.script(BOXES)))
+        return found
+
+    def choose(self, label):
+        self.browser.press(self.box(label), ".box")
+
+    def test_round(self):
+        """A trigger with parameters, a failure, a resume, and an approval by another person, all without loading the page again."""
+        node, fixed = self.node, self.node.work / "fixed"
+        node.create(name="dump", schedule="@manually", outputs=["file"], command='printf "file<<END\\n%s\\nEND\\n" "$CHRONOS_PARAM_NOTE" >>"$CHRONOS_OUTPUTS"',
+                    params={"region": {"choices": ["eu", "us"], "default": "eu"}, "rows": {"type": "number", "max": 9, "default": 1}, "note": {"description": MARKUP}})
+        node.create(name="orders", depends_on=["dump"], command="true")
+        node.create(name="customers", depends_on=["dump"], command=f"test -e {fixed}")
+        node.create(name="publish", depends_on=["orders", "customers"], command="true", approval={"role": "operator", "others_only": True, "timeout": "1h"})
+        page = self.visit("jobs/dump")
+        page.press("Run now")
+        page.choose("region", "us")
+        page.write("rows", "10")
+        page.write("note", HOSTILE)
+        page.press("Run it now")
+        page.sees("Not started.*rows")
+        page.write("rows", "9")
+        page.press("Run it now")
+        page.sees(r"(?s)dump succeeded.*Parameters.*onerror.*region\s+us.*Outputs\s+file\s+<img.*second line")
+        [run] = node.executions("dump")
+        self.assertEqual((run["params"], run["outputs"]), ({"note": HOSTILE, "region": "us", "rows": 9}, {"file": HOSTILE}))
+        page.press("See the graph")
+        page.sees(r"(?s)The round of dump failed.*4 steps: 1 failed, 1 blocked, 2 succeeded.*Outputs\s+file\s+<img")
+        self.assertRegex(self.box("publish: blocked"), "after (orders, customers|customers, orders)")
+        self.assertIn("decided the total time", self.box("dump: succeeded"))
+
+        page.script("document.querySelector('.box[tabindex=\"0\"]').focus()")
+        page.keys("Right", "Right")
+        self.assertRegex(page.focused(), "^publish")
+        page.keys("Enter")
+        page.sees(r"publish\s+(See the run\s+)?See the job")
+
+        node.patch("/api/v1/jobs/customers", {"description": "fixed"})
+        fixed.touch()
+        page.press("Resume")
+        page.sees(r"(?s)Runs again\s+customers\s+Follows\s+publish\s+Keeps its result\s+dump, orders.*Changed since this round: customers")
+        self.audit_page()
+        page.write("Comment", "the disk was full")
+        page.press("Resume it")
+        page.sees("(?s)The round of dump waits for approval.*another person must approve it")
+        self.box("customers: succeeded")
+        self.assertNotIn("Approve", page.text())
+
+        ben = node.post("/api/v1/tokens", {"name": "ben", "role": "operator"}).json["token"]
+        self.visit("", ben).press("Approve publish")
+        page.sees(r"(?s)Approve publish\?.*region\s+us")
+        page.write("Comment", MARKUP)
+        page.press("Approve it")
+        page.sees("publish is approved")
+        page.press("See the run", ".said a")
+        page.sees(r"(?s)publish succeeded.*Approved\s+by ben, .*: <img")
+        page.press("See the graph")
+        page.sees(r"(?s)The round of dump succeeded.*Resumed\s+1 time.*1 round")
+        page.press("Those that decided the total time")
+        page.sees("Faster steps elsewhere")
+        self.audit_page()
+
+        self.choose("orders")
+        page.press("Resume from here")
+        page.sees(r"Runs again\s+orders\s+Follows\s+publish")
+        page.press("Resume it")
+        page.sees("publish waits for approval")
+        self.visit(f"runs/{node.get('/api/v1/approvals').json['approvals'][0]['id']}").press("Refuse publish")  # the link of a notifier
+        page.press("Refuse it")
+        page.sees("the approval was refused")
+
+    def test_mark_and_cancel(self):
+        node = self.node
+        node.create(name="fetch", schedule="@manually", outputs=["path"], command="exit 1")
+        node.create(name="use", depends_on=["fetch"], env={"P": "${output:fetch.path}"}, command=f'printf %s "$P" >{node.work}/got; exec sleep 600')
+        first = node.ended(node.trigger("fetch")["id"])
+        page = self.visit("jobs/fetch")
+        page.press("Pipeline")
+        page.sees(r"(?s)2 jobs.*The round of .* failed.*1 round")
+        page.script("document.querySelector('.history td a').click()")  # the cell of fetch
+        page.press("Mark as done")
+        page.write("Output path", HOSTILE)
+        page.sees(r"Marked as done\s+fetch\s+Follows\s+use")
+        page.press("Mark it and resume")
+        self.box("fetch: marked as done")
+        self.box("use: running")
+        wait_for(lambda: (node.work / "got").exists() and (node.work / "got").read_text() == HOSTILE, "the output")
+        page.press("Cancel the round")
+        page.press("Cancel it")
+        page.sees("The round of fetch was cancelled")
+        self.assertEqual(node.get(f"/api/v1/rounds/{first['id']}").json["status"], "cancelled")
+        page.press("Rounds")
+        page.sees(r"fetch\s.*\scancelled\s+1 of 2 steps succeeded")
+
+        viewer = node.post("/api/v1/tokens", {"name": "vera", "role": "viewer"}).json["token"]
+        self.visit(f"rounds/{first['id']}?step={first['job_id']}", viewer).sees("(?s)See the job.*vera, viewer")
+        self.assertNotIn("Resume from", page.text())
+
+    def test_many_steps(self):
+        """Parallel steps share a box, which leads to the one that failed."""
+        names = [f"part-{i:02}" for i in range(40)]
+        self.node.create(name="top", schedule="@manually", command="true")
+        for name in names:
+            self.node.create(name=name, depends_on=["top"], command="false" if name == "part-37" else "true")
+        self.node.create(name="sum", depends_on=names, command="true")
+        page = self.visit(f"rounds/{self.node.trigger('top')['id']}")
+        self.choose("part-*: 40 steps: 1 failed, 39 succeeded")
+        self.assertEqual(len(page.script(BOXES)), 3)
+        page.sees(r"part-\*: 1 failed, 39 succeeded\s+part-37\s+failed")
+        page.press("part-37", ".members button")
+        page.sees("Mark as done")
+
+    def test_calls(self):
+        node, works = self.node, self.node.work / "works"
+        node.create(name="remind", schedule="@manually", params={"user": {"type": "number"}}, command=f"test -e {works}")
+        calls = [{"key": key, "delay": "0s", "params": {"user": 1}, "group": "acme"} for key in ("repeat", "b")]
+        self.assertLess(node.post("/api/v1/jobs/remind/calls", {"calls": calls}).status, 300)
+        page = self.visit("jobs/remind")
+        page.press("2 failed")
+        page.rows(2)
+        page.press("Drop repeat")
+        page.press("Remove it")
+        page.sees("1 call dropped")
+        works.touch()
+        page.press("Repeat the failed")
+        page.press("Repeat them")
+        page.sees("0 waiting, 0 running, 0 failed")
+        page.choose("State", "waiting")
+        page.press("Add a call")
+        for label, text in (("Its key", "trial-4711"), ("When", "72h"), ("user", "many")):
+            page.write(label, text)
+        page.press("Add it")
+        page.sees("Not done.*user")
+        page.write("user", "9007199254740993")  # JavaScript has no such number
+        page.press("Add it")
+        page.sees(r"trial-4711\s.*\swaiting\s+user=9007199254740993")
+        self.audit_page()
+        page.press("Delete trial-4711")
+        page.press("Remove it")
+        page.sees("There is no such call")
+        self.assertEqual([run["call"]["key"] for run in node.executions("remind", status="success")], ["b"])
+
+    def test_editor(self):
+        self.node.create(name="edited", schedule="@manually", command="true", params={"old": {"default": ""}})
+        page = self.visit("jobs/edited/edit")
+        page.press("Add a parameter")
+        page.press("Remove parameter 1")
+        page.write("Its name", "rows")
+        page.choose("Type", "number")
+        for label, text in (("Default", "12"), ("At most", "9"), ("Outputs", "file\ncount"), ("Exit codes that skip", "3, 4")):
+            page.write(label, text)
+        page.press("Each run waits for approval")
+        page.write("Refuse it after", "4h")
+        page.press("Save")
+        self.assertTrue(page.until("return document.querySelector('.declaration .problem')"), page.text())
+        page.write("Default", "5")
+        page.press("Save")
+        page.sees(r"(?s)rows=5.*By the role operator, refused after 4h")
+        job = self.node.get("/api/v1/jobs/edited").json
+        self.assertEqual([job["params"], sorted(job["outputs"]), job["skip_exit_codes"]], [{"rows": {"type": "number", "max": 9, "default": 5}}, ["count", "file"], [3, 4]])
+        page.press("Edit")
+        page.press("Each run waits for approval")
+        page.write("Rate of calls", "10/s")
+        page.press("Save")
+        page.sees(r"Calls of each group\s+10/s")
+        self.assertNotIn("approval", self.node.get("/api/v1/jobs/edited").json)
+
+    def audit_page(self):
+        """Markup has stayed text, and a phone has space for the view."""
+        self.assertFalse(self.browser.script("return document.querySelector('img, [onerror]')"))
+        self.browser.look(320)
+        self.assertTrue(self.browser.until("return document.documentElement.scrollWidth <= 320"))
+        self.browser.look(1280)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
