@@ -6,7 +6,7 @@ from harness import wait_for
 from web_page import MARKUP, Guarded, PageCase
 
 HOSTILE = f"{MARKUP} \"q\" $(id) ${{file:/etc/hostname}}\nsecond line"
-BOXES = "return [...document.querySelectorAll('.box')].map((box) => box.getAttribute('aria-label'))"
+BOXES = "return [...document.querySelectorAll('.box')].map((box) => box.title)"
 
 
 class Pipelines(PageCase):
@@ -25,13 +25,14 @@ class Pipelines(PageCase):
         return self.show(self.node, view)
 
     def box(self, label):
-        """Waits for the box whose label begins so."""
-        found = self.browser.until("return [...document.querySelectorAll('.box')].find((box) => box.getAttribute('aria-label').startsWith(arguments[0]))?.getAttribute('aria-label')", label)
+        """Waits for the box whose description begins so."""
+        found = self.browser.until("return [...document.querySelectorAll('.box')].find((box) => box.title.startsWith(arguments[0]))?.title", label)
         self.assertTrue(found, (label, self.browser.script(BOXES)))
         return found
 
     def choose(self, label):
-        self.browser.press(self.box(label), ".box")
+        self.box(label)
+        self.browser.script("[...document.querySelectorAll('.box')].find((box) => box.title.startsWith(arguments[0])).click()", label)
 
     def test_round(self):
         """A trigger with parameters, a failure, a resume, and an approval by another person, all without loading the page again."""
@@ -106,6 +107,7 @@ class Pipelines(PageCase):
         page = self.visit("jobs/fetch")
         page.press("Pipeline")
         page.sees(r"(?s)2 jobs.*The round of .* failed.*1 round")
+        self.box("use: blocked")
         page.script("document.querySelector('.history td a').click()")  # the cell of fetch
         page.press("Mark as done")
         page.write("Output path", HOSTILE)

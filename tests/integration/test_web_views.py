@@ -19,7 +19,7 @@ def fill(node):
     """Something in each list, as long as it may be, and with markup where the API takes it. Returns a run."""
     job = LONG["job"]
     node.create(name=job, schedule="@manually", command=f"echo '{MARKUP}'; exit 1 # {'x' * 500}", description=MARKUP + "d" * 400, tags={"team": "t" * 60},
-                env={"MARKUP": MARKUP}, locks=[LONG["lock"]])
+                env={"MARKUP": MARKUP}, locks=[LONG["lock"]], params={"p" * 64: {"default": MARKUP + "v" * 200, "description": MARKUP}})
     node.create(name="paused", schedule="0 2 * * *", webhook={"url": "http://127.0.0.1:1/", "headers": {"X-Markup": MARKUP}, "body": MARKUP}, enabled=False)
     node.patch("/api/v1/jobs/paused", {"description": MARKUP})
     node.create(name="nas", ping={"every": "1h"})
@@ -38,11 +38,12 @@ def fill(node):
     return run
 
 
-def views(run):
+def views(run, job_id):
     """Their addresses, and a text that each has once it is complete."""
     job = LONG["job"]
     yield from {"": "It blocks", "jobs": "5 jobs", "jobs/nas": "Renew", "jobs/join": "Waits for", f"jobs/{job}": "Every time", "jobs/paused": "X-Markup|headers",
                 f"runs/{run}": "(?s)onerror.*Its round", "runs": "exit code",
+                f"rounds/{run}?step={job_id}": "(?s)Mark as done.*1 round",
                 "new": "New job", f"jobs/{job}/edit": "Edit as YAML", f"jobs/{job}/backfill": "What will run", f"jobs/{job}/run": "Command", "import": "File",
                 "cluster": "1 node", "settings": "Audit log", "settings/pauses": "onerror", "new/pause": "Reason", "new/token": "It ends after",
                 "settings/audit": "created the token", "new/notifier": "Slack"}.items()
@@ -65,7 +66,7 @@ class Views(PageCase):
             self.addCleanup(page.devtools, "Page.setBypassCSP", enabled=False)
             self.show(node)
             page.script(Path(axe).read_text())
-            for view, text in views(run):
+            for view, text in views(run, node.execution(run)["job_id"]):
                 with self.subTest(view=view):
                     page.script("location.hash = arguments[0]", f"#/{view}")
                     page.sees(text)

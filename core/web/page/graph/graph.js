@@ -9,7 +9,7 @@ import {brief, labelOf, markOf, outcome, tally, tallyWords} from "./steps.js";
 
 const ARROWS = {ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1]};
 const URGENT = ["failed", "approval", "running"]; // a picture that scrolls begins at such a step
-const READABLE = 0.8; // a picture shrinks so far by itself; a larger one scrolls
+const READABLE = 0.75; // a picture shrinks so far by itself; a larger one scrolls
 
 /** The boxes of these steps, each with its `label`. They stay the same objects while only the states change. */
 export function useBoxes(steps) {
@@ -31,10 +31,12 @@ function Box({box, summary: {step, counts, isCritical}, after, now, ...rest}) {
   const [[state, n]] = counts;
   const size = box.members.length;
   const words = step ? (step.status === "disabled" || !step.status ? brief(step, now) : outcome(step, now)) : `${count(size, "step")}: ${tallyWords(counts)}`;
+  // The title is also the description for screen readers.
   const said = [`${box.label}: ${words}`, after && `after ${after}`, isCritical && "decided the total time"].filter(Boolean).join("; ");
-  return h("button", {type: "button", className: `box is-${state}${step ? "" : " many"}`, title: said, "aria-label": said, ...rest},
+  return h("button", {type: "button", className: `box is-${state}${step ? "" : " many"}`, title: said, ...rest},
     h(Mark, {of: markOf(state)}),
     h("b", null, box.label),
+    " ",
     h("small", null, step ? brief(step, now) : counts.length === 1 && state === "success" ? count(size, "step") : tallyWords([[state, n]]).replace(" ", n < size ? ` of ${number(size)} ` : " ")),
     !step && h(Shares, {counts}),
   );

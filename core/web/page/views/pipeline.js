@@ -1,4 +1,4 @@
-// The pipeline of a job with the last result of each job, and the list of rounds.
+// The pipeline of a job in the state of its newest round, and the list of rounds.
 import {Fragment, h, useEffect, useMemo, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {count, duration, exactly, number} from "../words.js";
@@ -13,13 +13,18 @@ import {Chosen} from "./round.js";
 
 const MANY_JOBS = 1000; // with more, the pipeline is read when a round begins or ends, not after each run
 
-function Newest({name, now}) {
-  const round = useApi(`rounds?job=${name}&limit=1`, {topics: ["run"]}).data?.rounds[0];
-  return round && h("p", {className: "evidence"}, h(Mark, {of: roundMark(round)}), h("a", {href: `#/rounds/${round.id}`}, `The round of ${exactly(Date.parse(round.scheduled_time), now)} ${roundWords(round)}`));
+const Newest = ({round, now}) =>
+  h("p", {className: "evidence"}, h(Mark, {of: roundMark(round)}), h("a", {href: `#/rounds/${round.id}`}, `The round of ${exactly(Date.parse(round.scheduled_time), now)} ${roundWords(round)}`));
+
+/** The jobs with their state in the round. The last result of a job would not show that it runs, or that it is blocked. */
+function inRound(jobs, round) {
+  const steps = new Map(round?.steps.filter((step) => step.job_id).map((step) => [step.job_id, step]));
+  return jobs.map((job) => ({status: job.last_status, ...steps.get(job.job_id), conditions: undefined, ...job, ...(job.enabled === false && {status: "disabled"})}));
 }
 
-function Whole({name, pipeline, now}) {
-  const steps = useMemo(() => pipeline.steps.map((step) => ({...step, status: step.enabled === false ? "disabled" : step.last_status})), [pipeline]);
+function Whole({name, pipeline, round, now}) {
+  const steps = useMemo(() => inRound(pipeline.steps, round), [pipeline, round]);
+  const states = !round ? "each with its last result" : round.steps.length < steps.length ? "as in the newest round; those outside it show their last result" : "as in the newest round";
   const boxes = useBoxes(steps);
   const [chosen, setChosen] = useState(-1);
   const box = boxes[chosen];
@@ -32,7 +37,7 @@ function Whole({name, pipeline, now}) {
   const own = steps.find((step) => step.job_name === name || step.job_id === name);
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), " / ", h(JobLink, {name})),
-    h(Title, {lead: `${count(steps.length, "job")}, each with its last result.${pipeline.is_truncated ? " The pipeline has more, which are left out." : ""}`, below: h(Newest, {name, now})}, `Pipeline of ${name}`),
+    h(Title, {lead: `${count(steps.length, "job")}, ${states}.${pipeline.is_truncated ? " The pipeline has more, which are left out." : ""}`, below: round && h(Newest, {round, now})}, `Pipeline of ${name}`),
     h(Graph, {steps, boxes, chosen: box ? chosen : -1, here: boxes.findIndex((one) => one.members.some((i) => steps[i] === own)), onChoose: choose, now}),
     h(Chosen, {box}, box && h(Fragment, null, h("h2", null, box.label), h(StepList, {key: chosen, steps: members, words: brief, now}))),
     h(History, {job: own?.job_id || name, boxes, steps, now}),
@@ -41,9 +46,12 @@ function Whole({name, pipeline, now}) {
 
 export function Pipeline({name, now}) {
   const [isLarge, setLarge] = useState(false);
-  const {data, error} = useApi(`jobs/${name}/pipeline`, {topics: isLarge ? ["round"] : ["job", "run"]});
+  const changes = {topics: isLarge ? ["round"] : ["job", "run", "round"]};
+  const {data, error} = useApi(`jobs/${name}/pipeline`, changes);
+  const newest = useApi(`rounds?job=${name}&limit=1`, changes).data?.rounds[0];
+  const {data: round} = useApi(newest ? `rounds/${newest.id}` : null, changes);
   useEffect(() => setLarge(data?.steps.length > MANY_JOBS), [data]);
-  return data ? h(Whole, {name, pipeline: data, now}) : h(Waiting, {what: `job ${name}`, error});
+  return data ? h(Whole, {name, pipeline: data, round, now}) : h(Waiting, {what: `job ${name}`, error});
 }
 
 const FIELDS = [
