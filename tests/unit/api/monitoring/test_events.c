@@ -224,7 +224,7 @@ static void bad_queries(void **state)
     static const struct {
         const char *query, *words;
     } wrong[] = {
-        {"?topic=jobs", "topic is job, run, cluster or host"},
+        {"?topic=jobs", "topic is job, run, round, cluster or host"},
         {"?topic=", "topic is job"},
         {"?every=10", "a duration from 1s to 1m"},
         {"?every=2m", "a duration from 1s to 1m"},
