@@ -128,6 +128,14 @@ class Pipelines(CtlCase):
         self.api("GET", "/rounds?job=nobody", status=404)
         self.api("GET", "/rounds/exec_" + "0" * 26, status=404)
 
+    def test_a_list_has_1000_steps_of_a_round(self):
+        self.node.create(name="wide", schedule="@manually", command="true")  # these jobs stay; deleting them would take long
+        below = [{"name": f"s-{i}", "command": "true", "depends_on": [{"job": "wide", "on": "failed"}]} for i in range(1000)]
+        self.out("job", "import", "-f", self.file("wide.json", json.dumps({"jobs": below})))
+        self.assertRegex(self.out("job", "trigger", "wide", "--round"), r"997 more \(997 not_planned\): s-\[2-998\]")
+        listed, = self.api("GET", "/rounds?job=wide&steps=true")["rounds"]
+        self.assertEqual((len(listed["steps"]), listed["is_truncated"], listed["counts"]), (1000, True, {"success": 1, "not_planned": 1000}))
+
     def test_renamed_added_and_deleted_jobs(self):
         self.diamond()
         first = self.run_round()["id"]
@@ -167,6 +175,7 @@ class Pipelines(CtlCase):
             states = self.states(done := self.ended(first))
             self.assertEqual((done["status"], states[held]), ("cancelled", "cancelled"))
             self.assertNotIn("success", (states["always"], states["last"]))
+            self.assertEqual(self.api("GET", "/audit?action=round.cancel&limit=1")["entries"][0]["target"]["id"], first)
             self.assertIn("ended", self.err("round", "cancel", first, code=REFUSED))
             self.set()
             self.assertIn("5 success", self.out("round", "resume", first, "--wait"))
@@ -213,7 +222,8 @@ class Pipelines(CtlCase):
         self.assertEqual([(step["action"], step["changed"]) for step in self.api("POST", f"/rounds/{first}/resume?dry_run=true")["steps"]],
                          [("keep", False), ("run", True), ("keep", False), ("follow", False)])
         for body in ({"from": "left"}, {"from": [1]}, {"from": ["nobody"]}, {"from": ["alone"]}, {"form": []}, {"mark_done": ["left"]}, {"comment": "x" * 2000},
-                     {"mark_done": [{"job": "left", "outputs": {"undeclared": 1}}]}, {"from": ["left"], "mark_done": [{"job": "left"}]}, {"from": ["left"] * 1001}):
+                     {"mark_done": [{"job": "left", "outputs": {"undeclared": 1}}]}, {"from": ["left"], "mark_done": [{"job": "left"}]}, {"from": ["left"] * 1001},
+                     {"mark_done": [{"job": "left"}] * 33}):
             with self.subTest(body=str(body)[:80]):
                 self.api("POST", f"/rounds/{first}/resume", body, 422)
         self.assertEqual(self.round(first)["resumes"], 0)
@@ -233,7 +243,27 @@ class Pipelines(CtlCase):
         self.assertIn("1 step: 1 success", self.out("round", "resume", "alone", "--wait"))
         self.assertEqual(self.listed("job=alone"), [first])
 
+    def test_a_refused_step_asks_again(self):
+        self.add("top")
+        self.add("gate", "top", approval=True)
+        self.add("last", "gate")
+        first = self.node.trigger("top")["id"]
+        for verb, status in (("refuse", "cancelled"), ("approve", "success")):
+            gate = wait_for(lambda: (one := self.round(first))["reason"] == "approval" and one, "the question")["steps"][1]
+            self.assertEqual((gate["status"], gate["reason"], gate["needs_approval"]), ("pending", "approval", True))
+            self.assertEqual(self.api("GET", "/rounds?job=gate")["rounds"][0]["reason"], "approval")
+            self.out("run", verb, gate["execution_id"])
+            self.assertEqual(self.ended(first)["status"], status)
+            self.api("POST", f"/rounds/{first}/resume", None, 202 if verb == "refuse" else 409)
+
     # --- other views ---
+
+    def test_merged_events_name_a_round_and_its_first_run(self):
+        self.diamond()
+        with Listener(self.node, "?topic=run,round&every=1s&job=top", token=ROOT_TOKEN) as listener:
+            first = self.run_round()["id"]
+            heard = listener.until(lambda event: event["topic"] == "round")
+        self.assertEqual([event for _, event in heard][-2:], [{"topic": "run", "ids": [first]}, {"topic": "round", "ids": [first]}])
 
     def test_explain_names_a_step_that_skips_the_rest(self):
         self.add("top", then="exit 3", skip_exit_codes=[3])

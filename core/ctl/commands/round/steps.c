@@ -62,6 +62,8 @@ static const char *cause_of(const cJSON *step)
         return "waits for approval";
     if (member_is(step, "reason", "skips_rest"))
         return "skips the steps below";
+    if (error == NULL && (member_is(step, "reason", "user") || member_is(step, "reason", "round_cancelled")))
+        return "by a user";
     if (member_is(step, "status", "waiting"))
         return member_true(step, "needs_approval") ? "will need approval" : NULL;
     if (member_is(step, "status", "not_planned") && member_is(step, "reason", "parent"))

@@ -173,6 +173,9 @@ static const struct sample {
     {"/api/v1/executions/:execution/pause", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/executions/:execution/resume", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/executions/:execution/hosts/:host/give-up", METHOD_POST, NULL, NULL, NULL},
+    /* test_pipelines.py for these */
+    {"/api/v1/rounds/:round/cancel", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/rounds/:round/resume", METHOD_POST, NULL, NULL, NULL},
     /* test_approval.py for these */
     {"/api/v1/executions/:execution/approve", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/executions/:execution/refuse", METHOD_POST, NULL, NULL, NULL},
