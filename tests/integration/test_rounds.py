@@ -422,6 +422,15 @@ class EachNodeTest(StageCase):
         self.trigger("clean")
         self.eventually(lambda: self.inbox.events("chat"), [("clean", "failed"), ("clean", "failed"), ("clean", "recovered")])
 
+        self.job("alone", placement="all")
+        self.trigger("alone")
+        for job, results in (("clean", ["success", "failed"]), ("alone", ["success"])):  # the trigger has repaired Tuesday
+            self.assertEqual([one["status"] for one in self.stage.get(f"/rounds?job={job}")["rounds"]], results)
+        monday = self.stage.get("/rounds?status=failed")["rounds"][0]["id"]
+        self.then("POST", f"/rounds/{monday}/resume")
+        for node in self.stage.cluster.nodes:
+            self.eventually(lambda: self.stage.get(f"/rounds/{monday}", node)["counts"], {"success": 2})
+
 
 class AlertTest(StageCase):
     def notifier(self, name="chat", form="json", **fields):

@@ -89,7 +89,7 @@ static enum status begin_round(struct round_reader *r, struct json_writer *w)
     json_key(w, "counts");
     json_object_begin(w);
     for (int i = 0; i < STEP_STATUS_COUNT; i++) {
-        const int status = (i + RUN_SUCCESS) % STEP_STATUS_COUNT; /* ended ones first */
+        const int status = i < RUN_STATUS_COUNT ? (i + RUN_SUCCESS) % RUN_STATUS_COUNT : i; /* ended ones first */
         if (r->counts[status] > 0)
             json_member_int(w, step_status_name(status), r->counts[status]);
     }

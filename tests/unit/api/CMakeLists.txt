@@ -1,7 +1,7 @@
 # Parts of the API that need no node. tests/integration tests whole nodes.
 include(tests.cmake)
 
-foreach(path docs routes request/bearer request/origin_check request/pagination request/problem jobs/etag runs/csv)
+foreach(path docs routes request/bearer request/origin_check request/pagination request/problem jobs/etag rounds/graph runs/csv)
   api_plain_test(api ${path})
 endforeach()
 target_compile_definitions(test_api_docs PRIVATE API_DOCUMENTATION="${PROJECT_SOURCE_DIR}/docs/reference/api"
