@@ -113,6 +113,32 @@ static void test_join_across_rounds(void **state)
     assert_true(commits_between(sim, b, after) > 0);
 }
 
+/* The search from a wide join begins with the parent that has decided the last one, in whichever round. */
+static void test_wide_join(void **state)
+{
+    enum { WIDTH = 20 };
+    struct sim *sim = *state;
+    struct sim_job *top = create(sim, "top");
+    const struct sim_job *parents[WIDTH + 1];
+    for (int i = 0; i < WIDTH; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "s%d", i);
+        parents[i] = below(sim, top, spec_named(name));
+    }
+    struct sim_job *other = create(sim, "other");
+    parents[WIDTH] = other;
+    const struct job_spec across = spec_named("across"), within = spec_named("within");
+    const struct sim_job *collects = sim_depend(sim, &across, parents, WIDTH + 1, LINK_ON_SUCCESS);
+    const struct sim_job *joins = sim_depend(sim, &within, parents, WIDTH, LINK_ON_SUCCESS);
+    for (uint32_t i = 0; i < 2; i++) {
+        run(sim, top, MINUTE);
+        assert_int_equal(sim_count(sim, joins, -1, RUN_SUCCESS), i + 1);
+        assert_int_equal(sim_count(sim, collects, -1, -1), i);
+        run(sim, other, MINUTE);
+        assert_int_equal(sim_count(sim, collects, -1, RUN_SUCCESS), i + 1);
+    }
+}
+
 static void test_pause_calendar_and_disabled(void **state)
 {
     struct sim *sim = *state;
@@ -216,6 +242,7 @@ int main(void)
         TEST(test_chain_and_join),
         TEST(test_more_steps_than_offers),
         TEST(test_join_across_rounds),
+        TEST(test_wide_join),
         TEST(test_pause_calendar_and_disabled),
         TEST(test_lock),
         TEST(test_capacity),
