@@ -6,7 +6,6 @@
 #include "state/hosts/keys_internal.h"
 #include "state/rows/alerts.h"
 #include "state/rows/audit.h"
-#include "state/rows/values.h"
 #include "state/state_internal.h"
 #include "state/inventory/keys_internal.h"
 
@@ -239,11 +238,10 @@ static enum status check_rounds(struct bytes key, struct bytes row, struct error
         return error_set(err, STATUS_CORRUPT, "the key names no round");
     if (kind == ROUND_KEY_STEP)
         return serial == 0 ? round_row_decode(row, &round, err) : step_row_decode(row, &step, err);
-    enum status status = kind >= ROUND_KEY_PARAMS ? values_row_decode(row, &values, err) : row_open(&r, "rounds", err);
-    if (status || kind < ROUND_KEY_PARAMS)
-        return status ? status : row_close(&r, "rounds", err);
-    return serial == 0 || values_are_valid(values.list) ? STATUS_OK
-                                                        : error_set(err, STATUS_CORRUPT, "a list of values is damaged");
+    if (kind >= ROUND_KEY_PARAMS)
+        return values_row_decode(row, &values, err);
+    enum status status = row_open(&r, "rounds", err);
+    return status ? status : row_close(&r, "rounds", err);
 }
 
 static enum status check_alerts(struct bytes key, struct bytes row, struct error *err)

@@ -6,6 +6,7 @@
 
 #include "state/rows/fields.h"
 #include "state/rows/record_internal.h"
+#include "state/rows/values.h"
 
 /* Encoded sizes of the elements that put_slot and put_range write (command.c). */
 enum { SLOT_SIZE = ID_SIZE + 8 + 4, RANGE_SIZE = 8 + 8 + 8 + 2, BACKFILL_SLOT_SIZE = ID_SIZE + 8 + 1 };
@@ -284,7 +285,7 @@ void take_report(struct reader *r, struct run_report *ret)
     take_raw(r, ret->output_digest, sizeof ret->output_digest);
     if ((kind & REPORT_HAS_OUTPUTS) != 0)
         ret->outputs = take_blob(r);
-    if (ret->outcome != RUN_SUCCESS || ret->outputs.size > RUN_OUTPUTS_BYTES_MAX)
+    if (ret->outcome != RUN_SUCCESS || ret->outputs.size > RUN_OUTPUTS_BYTES_MAX || !values_are_valid(ret->outputs))
         ret->outputs = (struct bytes){NULL, 0};
     cut_output(ret);
     bool ended = ret->kind != REPORT_FINISHED || (run_status_terminal(ret->outcome) && ret->outcome != RUN_SKIPPED);

@@ -408,6 +408,24 @@ static void a_join_waits_for_all_hosts(void **state)
     assert_int_equal(troubles_of(w, joined), TROUBLE_BLOCKED);
 }
 
+/* The exit code of a failed report is 1. */
+static void the_rest_is_skipped_only_if_each_host_says_so(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("root", "web-*", true);
+    spec.rules.skip_exit_codes = (struct bytes){"\1", 1};
+    const uint64_t root = world_create(w, spec), below = depend(w, "below", root, root);
+    for (uint32_t working = 0; working < 2; working++) {
+        const struct id run = world_trigger(w, root, NULL);
+        assert_int_equal(world_report(w, 0, 5, REPORT_FINISHED, RUN_FAILED, ""), STATUS_OK);
+        end_on(w, w->sent[0].host, working ? RUN_SUCCESS : RUN_FAILED);
+        assert_ended(w->f, &run, RUN_SUCCESS, working ? "" : "skips_rest");
+        world_finish_all(w, RUN_SUCCESS);
+        assert_int_equal(marks_of(w->f, below).executions, working);
+        assert_int_equal(troubles_of(w, root) | troubles_of(w, below), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -429,6 +447,7 @@ int main(void)
         CASE(max_runs_counts_rounds),
         CASE(max_running_counts_rounds),
         CASE(a_join_waits_for_all_hosts),
+        CASE(the_rest_is_skipped_only_if_each_host_says_so),
     };
     return cmocka_run_group_tests_name("host features", tests, NULL, NULL);
 }

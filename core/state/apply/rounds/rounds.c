@@ -161,7 +161,7 @@ static enum status find_replayed(struct apply *a, uint64_t serial, const struct 
     enum status status = replayed != NULL ? state_get_round(&view, replayed, &round, a->err) : STATUS_NOT_FOUND;
     if (!status)
         status = load_step(a, replayed, serial, ret);
-    *ret_repairs = !status && step_has_result(&ret->row) && !round.is_cancelled && (ret->row.end.status != RUN_SUCCESS);
+    *ret_repairs = !status && step_has_result(&ret->row) && !round.is_cancelled && ret->row.end.status != RUN_SUCCESS;
     return status;
 }
 
@@ -261,8 +261,10 @@ enum status round_admit(struct apply *a, const struct job_spec *spec, const stru
                         struct open_run *run)
 {
     const bool starts = starts_dependents(marks, run), had_step = (run->extras.round_flags & STEP_HAS_ROW) != 0;
-    const bool has_step = had_step || (starts && spec->rules.ping_grace_ms == 0 && !spec->rules.is_autonomous &&
-                                       (marks->flags & MARKS_HAS_COPIES) == 0);
+    const bool may_be_reported =
+        spec->rules.ping_grace_ms > 0 ||
+        (run->trigger != TRIGGER_REPLAY && (spec->rules.is_autonomous || (marks->flags & MARKS_HAS_COPIES) != 0));
+    const bool has_step = had_step || (starts && !may_be_reported);
     struct step step;
     if (!a->is_level_3)
         return STATUS_OK;

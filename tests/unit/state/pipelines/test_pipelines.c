@@ -294,6 +294,59 @@ static void a_resume_is_refused_by_name(void **state)
     assert_int_equal(fixture_apply(p->f, &late).status, STATUS_STALE);
 }
 
+/* Steps of deleted jobs, written past apply. */
+static void add_steps(struct pipeline *p, const struct id *round, uint64_t first, uint64_t last)
+{
+    struct buffer row = command_buffer();
+    struct store_txn txn;
+    uint32_t table = 0;
+    step_row_encode(&(struct step_row){.end.status = RUN_SUCCESS}, &row);
+    OK(store_table(p->f->store, "rounds", 0, &table, &failure));
+    OK(store_begin(p->f->store, CHRONOS_TXN_WRITE | CHRONOS_TXN_LAZY, &txn, &failure));
+    for (uint64_t serial = first; serial <= last; serial++) {
+        const struct round_key key = round_key_step(round, serial);
+        OK(store_put(&txn, table, (struct bytes){key.bytes, sizeof key.bytes}, buffer_bytes(&row), 0, &failure));
+    }
+    OK(store_commit(&txn, &failure));
+    buffer_deinit(&row);
+}
+
+static void a_resume_has_a_limit_of_steps(void **state)
+{
+    struct pipeline *p = *state;
+    struct buffer command = command_buffer();
+    pipeline_put_all(p, "a b:a");
+    const struct id round = run_round_of(p, 'a', NULL, "a");
+    add_steps(p, &round, 3, RESUME_STEPS_MAX);
+    assert_int_equal(pipeline_resume(p, &round, "", "", &command), STATUS_OK);
+    add_steps(p, &round, RESUME_STEPS_MAX + 1, RESUME_STEPS_MAX + 1);
+    assert_int_equal(pipeline_resume(p, &round, "", "", &command), STATUS_TOO_MANY);
+    buffer_deinit(&command);
+}
+
+static void a_restored_round_goes_on_only_by_a_resume(void **state)
+{
+    struct pipeline *p = *state;
+    struct buffer command = command_buffer();
+    pipeline_put_all(p, "a b:a c:b? d:c");
+    JOB(p, 'b')->is_held = true;
+    const struct id round = run_round_of(p, 'a', &(struct trigger_cause){.params = LIST("x\0t1")}, "");
+    p->f->unchecked = true; /* a restore publishes no changes */
+    restore_encode(
+        &(struct restore){.cluster = fixture_id(p->f), .snapshot_ms = p->f->now_ms, .restored_ms = p->f->now_ms},
+        &command);
+    assert_int_equal(fixture_apply(p->f, &command).status, STATUS_OK);
+    assert_int_equal(pipeline_resume(p, &round, "", "", NULL), STATUS_CONFLICT);
+    p->node = node_up(p->f, "n1", 2);
+    JOB(p, 'b')->is_held = false;
+    pipeline_finish(p);
+    assert_string_equal(steps_of(p, &round), "sfbb");
+    resume(p, &round, "", "");
+    assert_string_equal(runs_of(p), "0111");
+    assert_string_equal(JOB(p, 'd')->params, "{\"x\":\"1\"}");
+    assert_int_equal(JOB(p, 'd')->saw[0], JOB(p, 'a')->gave);
+}
+
 static void a_resume_uses_the_jobs_as_they_are_now(void **state)
 {
     struct pipeline *p = *state;
@@ -444,6 +497,7 @@ int main(void)
         CASE(a_blocked_join_runs_once_when_both_rounds_are_resumed),
         CASE(a_resume_is_refused_by_name),
         CASE(a_resume_uses_the_jobs_as_they_are_now),
+        CASE(a_restored_round_goes_on_only_by_a_resume),
         CASE(a_mark_is_no_success_of_the_job),
         CASE(a_resume_of_an_older_round_keeps_the_health),
         CASE(after_a_cancel_nothing_starts),
@@ -455,6 +509,7 @@ int main(void)
         cmocka_unit_test(resumes_follow_a_model),
         cmocka_unit_test(interrupted_rounds_run_each_job_once),
         cmocka_unit_test(a_wide_round_takes_several_entries),
+        CASE(a_resume_has_a_limit_of_steps),
         CASE(a_join_takes_a_limited_amount_of_outputs),
     };
     const int failures = RUN_ON_BACKENDS("pipelines", cases);
