@@ -319,7 +319,7 @@ routes:
   GET /api/v1/jobs/{job}/params:
     id: getJobParams
     summary: The parameters and outputs that a trigger of a job takes
-    "200": JobParams
+    "200": TakenValues
   GET /api/v1/jobs/{job}/missed:
     id: listMissed
     summary: Due times that got no run, newest first
@@ -1234,7 +1234,7 @@ types:
   TakenParam:
     like: Param
     job?: text or null - the job that it is inherited from
-  JobParams:
+  TakenValues:
     params: map of TakenParam
     outputs: list of text - JOB.NAME of each output that the config refers to
   Parent: text or ParentRule
