@@ -1487,11 +1487,12 @@ types:
     completed_at: time or null
     duration_ms: integer or null
     params?: map of any
-    counts: map of integer - steps by StepStatus
+    counts: StepCounts
     resumes: integer
     lost_parts: boolean - retention has deleted some of it
     steps?: list of Step - parents come first
     is_truncated?: boolean - steps, edges or outputs are left out
+  StepCounts: map of integer - steps, by StepStatus
   RoundPage:
     rounds: list of Round
     next_cursor: text or null
