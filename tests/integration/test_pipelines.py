@@ -243,6 +243,20 @@ class Pipelines(CtlCase):
         self.assertIn("1 step: 1 success", self.out("round", "resume", "alone", "--wait"))
         self.assertEqual(self.listed("job=alone"), [first])
 
+    def test_resume_of_steps_on_all_nodes(self):
+        self.add("top", placement="all", params={"p": {"default": "eu"}})
+        self.add("middle", "top", placement="all", then="exit 3", skip_exit_codes=[3])
+        self.add("last", "middle")
+        self.set("top.fail")
+        first = self.api("POST", "/jobs/top/trigger", {"params": {"p": "us"}}, 202)["id"]
+        self.assertEqual(self.ended(first)["status"], "failed")
+        self.set()
+        self.api("POST", f"/rounds/{first}/resume", {}, 202)
+        steps = self.ended(first)["steps"]
+        self.assertEqual([step["status"] for step in steps], ["success", "success", "not_planned"])
+        middle = self.api("GET", f"/executions/{steps[1]['execution_id']}")
+        self.assertEqual((middle["reason"], middle["params"]), ("skips_rest", {"p": "us"}))
+
     def test_a_refused_step_asks_again(self):
         self.add("top")
         self.add("gate", "top", approval=True)
