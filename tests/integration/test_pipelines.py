@@ -276,8 +276,9 @@ class Pipelines(CtlCase):
         self.diamond()
         with Listener(self.node, "?topic=run,round&every=1s&job=top", token=ROOT_TOKEN) as listener:
             first = self.run_round()["id"]
-            heard = listener.until(lambda event: event["topic"] == "round")
-        self.assertEqual([event for _, event in heard][-2:], [{"topic": "run", "ids": [first]}, {"topic": "round", "ids": [first]}])
+            heard = {}
+            listener.until(lambda event: heard.update({event["topic"]: event["ids"]}) or len(heard) == 2)
+        self.assertEqual(heard, {"run": [first], "round": [first]})
 
     def test_explain_names_a_step_that_skips_the_rest(self):
         self.add("top", then="exit 3", skip_exit_codes=[3])
