@@ -429,7 +429,7 @@ const struct command command_notifier_get = {
 
 static const struct flag flags_before_forms[] = {
     {"on", 0, FLAG_LIST, "EVENT[,EVENT...]",
-     "failed, recovered, missed, running_too_long, silent, held, approval (default: these), or blocked"},
+     "failed, recovered, missed, running_too_long, silent, held, approval (defaults), blocked"},
     JOB_TAG_FLAG,
 };
 static const struct flag flags_after_forms[] = {

@@ -176,6 +176,11 @@ static const struct sample {
     /* test_pipelines.py for these */
     {"/api/v1/rounds/:round/cancel", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/rounds/:round/resume", METHOD_POST, NULL, NULL, NULL},
+    /* test_calls.py for these */
+    {"/api/v1/jobs/:job/calls", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/jobs/:job/calls/:call", METHOD_DELETE, NULL, NULL, NULL},
+    {"/api/v1/jobs/:job/calls/repeat", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/jobs/:job/calls/drop", METHOD_POST, NULL, NULL, NULL},
     /* test_approval.py for these */
     {"/api/v1/executions/:execution/approve", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/executions/:execution/refuse", METHOD_POST, NULL, NULL, NULL},
