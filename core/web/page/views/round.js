@@ -127,7 +127,7 @@ function Whole({round, first, now}) {
   const waiting = useMemo(() => steps.filter((step) => stateOf(step) === "approval" && step.execution_id).slice(0, NOTICES), [steps]);
   const span = useSpan(steps, now);
   const choose = (i) => setJob(i < 0 ? null : (steps[boxes[i].members[0]].job_id ?? `${boxes[i].members[0]}`));
-  const [inner, setInner] = useState(null); // the job of a step within a box of many
+  const [inner, setInner] = useState(first); // the job of a step within a box of many
   const step = members?.length === 1 ? members[0] : members?.find((one) => one.job_id && one.job_id === inner);
   return h(Fragment, null,
     h(Head, {round, counts, onAsk: setAsked}),
