@@ -254,8 +254,8 @@ const struct job_field job_fields[] = {
      .help = "Calls that each group may start, such as `10/s`, `100/m` or `5/10m`. Default: no limit."},
     {.parent = "/calls", .name = "group_max_concurrent", NUMBER(1, JOB_CONCURRENT_MAX),
      AT(rules.calls_group_max_concurrent),
-     FLAG("group-max-concurrent", "N", "calls of each group that run at the same time; '': no limit"),
-     .help = "Calls of each group that run at the same time. Default: no limit."},
+     FLAG("group-max-concurrent", "N", "calls of each group that run at the same time; '': the default"),
+     .help = "Calls of each group that run at the same time. Default: half of `max_concurrent`, at most 100."},
 
     {.name = "id", ANSWER, .help = "Begins with `job_`. It never changes, and no other job gets it."},
     {.name = "version", ANSWER, .help = "Starts at 1 and grows by 1 with each change."},

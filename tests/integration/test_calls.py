@@ -65,7 +65,12 @@ class OneNode(CtlCase):
         self.assertEqual((run["trigger"], run["call"]), ("call", {"key": "a:b@c+d", "group": None}))
         self.assertRegex(run["output"], r"^4711 kind call_\w{26}\n$")
         self.assertGreaterEqual(run["started_at"], run["scheduled_time"])
-        self.assertEqual(self.node.executions("below"), [])
+        replay = self.node.ended(self.node.post(f"/api/v1/executions/{run['id']}/replay").json["id"])
+        self.assertEqual((replay["status"], replay["params"]), ("success", run["params"]))
+        last = self.node.ended(self.node.trigger("remind", params={"user": 2})["id"])
+        wait_for(lambda: last["round"] in [step["round"] for step in self.node.executions("below")], "the step below a trigger")
+        self.node.ended(self.node.executions("below")[0]["id"])
+        self.assertEqual(len(self.node.executions("below")), 1)
         self.node.delete("/api/v1/jobs/below")
         self.problem(self.node.get(f"{CALLS}/a:b@c+d"), 404, "NOT_FOUND")
 
@@ -161,6 +166,18 @@ class OneNode(CtlCase):
         self.wait_counts()
         runs = self.node.executions("remind")
         self.assertGreaterEqual(instant(runs[0]["started_at"]) - instant(runs[-1]["scheduled_time"]), 0.199)
+
+    def test_a_missing_host_skips_only_the_first_calls(self):
+        self.remind(command="true", placement={"hosts": ["none"]}, max_concurrent=1)
+        self.add(*({"key": f"k{i}", "group": f"g{i}"} for i in range(50)))
+        wait_for(lambda: [run for run in self.node.executions("remind") if run["status"] == "skipped"], "a skipped run")
+        self.node.create(name="other", schedule="@manually", command="true")
+        for _ in range(3):
+            self.node.post("/api/v1/jobs/other/calls", {})
+            wait_for(lambda: "call_counts" not in self.job("other"), "a later call of another job")
+        times = sorted(instant(run["completed_at"]) for run in self.node.executions("remind") if run["status"] == "skipped")
+        self.assertGreater(min((b - a for a, b in zip(times, times[1:])), default=10), 9)
+        self.assertEqual(sum(self.counts().values()), 50)
 
     def test_calls_wait_while_the_job_is_disabled_or_paused(self):
         self.remind()

@@ -45,6 +45,14 @@ class Rights(Case):
         self.must(self.root, "PATCH", path, {"config": {"user": None}})
         self.refused(self.a, "POST", f"{path}/rollback/2")
 
+    def test_calls_go_with_their_job(self):
+        self.node.create(**job("called"))
+        self.must(self.a, "POST", f"{JOBS}/called/calls", {"key": "k", "delay": "1h"})
+        self.must(self.root, "PATCH", f"{JOBS}/called", {"name": "moved", "tags": {"team": "b"}})
+        for method, path in ("GET", ""), ("POST", ""), ("GET", "/k"), ("DELETE", "/k"), ("POST", "/repeat"), ("POST", "/drop"):
+            self.problem(self.node.request(method, f"{JOBS}/moved/calls{path}", headers=self.a), 404, "NOT_FOUND", "there is no job")
+        self.assertEqual(self.must(self.operator, "GET", f"{JOBS}/moved/calls/k")["status"], "waiting")
+
     def test_an_editor_keeps_the_user_of_a_notifier(self):
         self.must(self.root, "PUT", "/api/v1/notifiers/ops", {"tags": {"team": "none"}, "command": {"command": "true", "user": USER}})
         self.refused(self.editor, "PUT", "/api/v1/notifiers/ops", {"tags": {"team": "none"}, "command": "env"})

@@ -799,7 +799,7 @@ static bool read_given(struct edit *edit, const struct job_current *present, str
 /* Adds what triggers and replays share. Level 1 has no fields. */
 static void encode_cause(const struct edit *edit, struct trigger_cause *cause, struct buffer *command)
 {
-    cause->no_dependents = edit->no_dependents;
+    cause->no_dependents |= edit->no_dependents;
     cause->link = (struct bytes){edit->link, edit->has_link ? sizeof edit->link : 0};
     if (cluster_feature_level(edit->api->config.cluster) >= 2)
         trigger_cause_encode(cause, command);

@@ -45,6 +45,7 @@ static enum status read_run(struct state_view *view, const struct id *run, struc
         return error_set(err, STATUS_CONFLICT, "a notification cannot be replayed");
     ret->serial = row.serial;
     ret->cause.scheduled_ms = row.scheduled_ms;
+    ret->cause.no_dependents = row.trigger == TRIGGER_CALL;
     ret->round = id_is_zero(&row.round) ? *run : row.round;
     buffer_clear(overrides);
     buffer_append(overrides, row.overrides.data, row.overrides.size);

@@ -23,7 +23,7 @@ struct call_queue {
     struct apply *a;
     uint64_t serial;
     struct call_counts counts;
-    int64_t group_max; /* running calls of a group */
+    int64_t group_max; /* of the job; 0: it gives none */
     bool has_new_turns;
     struct buffer row; /* the newest loaded call borrows from it */
 };
@@ -38,6 +38,7 @@ must_use enum status queue_remove(struct call_queue *q, const struct calls_key *
 must_use enum status queue_delete_rows(struct call_queue *q, const struct call *call);
 
 must_use enum status group_load(struct call_queue *q, const char *name, struct call_group *ret); /* zeros: none */
+bool group_is_full(const struct call_queue *q, const char *name, const struct call_group *group);
 must_use enum status group_end_turn(struct call_queue *q, struct call_group *group);
 /* Gives the group the turn that its first call and its limits ask for, and saves it, or deletes it. */
 must_use enum status group_save(struct call_queue *q, const char *name, struct call_group *group);

@@ -30,6 +30,7 @@ struct call_counts {
     int64_t of[CALL_STATUS_COUNT];
     int64_t next_ms; /* when the next group has its turn; 0: no group waits for its time */
     int64_t most;    /* max_concurrent of the job when the row was written */
+    int64_t held_ms; /* no group has its turn before this time, because a run was skipped */
     int64_t tickets, turns;
 };
 must_use enum status call_counts_decode(struct bytes row, struct call_counts *ret, struct error *err);

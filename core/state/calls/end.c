@@ -2,7 +2,8 @@
 #include "state/calls/apply_internal.h"
 #include "state/rows/members.h"
 
-enum { SKIPPED_WAIT_MS = 10000 }; /* before the next run of a call that could not start, such as for an absent host */
+/* What skips one call, such as a missing host, would skip the others, too. So they all wait, and keep their order. */
+enum { SKIPPED_WAIT_MS = 10000 };
 
 enum fate { FATE_DONE, FATE_WAITS, FATE_FAILED };
 
@@ -51,8 +52,10 @@ static enum status settle_call(struct call_queue *q, const struct job_spec *spec
     enum status status = leave_group(q, call.group);
     if (status || fate == FATE_DONE)
         return status;
-    if (end->status == RUN_SKIPPED)
-        call.at_ms = q->a->wall_ms + SKIPPED_WAIT_MS;
+    if (end->status == RUN_SKIPPED) {
+        q->counts.held_ms = q->a->wall_ms + SKIPPED_WAIT_MS;
+        q->has_new_turns = true;
+    }
     return fate == FATE_WAITS ? queue_add(q, &call) : keep_failed(q, &call, marks, &result);
 }
 

@@ -2,6 +2,8 @@
  * another one. A group without calls keeps a turn until its rate allows the next call; that turn deletes it. */
 #include "state/calls/apply_internal.h"
 
+enum { GROUP_PLACES_DEFAULT = 100 };
+
 static enum status seek(struct call_queue *q, struct calls_key *at, size_t front, struct buffer *row)
 {
     return calls_seek(q->a->state, &q->a->txn, at, front, row, q->a->err);
@@ -17,9 +19,8 @@ enum status queue_seek(struct call_queue *q, struct calls_key *at, size_t front)
 enum status queue_open(struct apply *a, const struct job_spec *spec, struct call_queue *ret)
 {
     const struct calls_key key = calls_key(CALLS_COUNTS, spec->serial, NULL);
-    const int64_t most = spec->rules.calls_group_max_concurrent;
     struct bytes row;
-    *ret = (struct call_queue){.a = a, .serial = spec->serial, .group_max = most > 0 ? most : INT64_MAX};
+    *ret = (struct call_queue){.a = a, .serial = spec->serial, .group_max = spec->rules.calls_group_max_concurrent};
     buffer_init(&ret->row, ENTRY_SIZE_MAX);
     enum status status = apply_get(a, STATE_CALLS, CALLS_BYTES(key), &row);
     if (!status)
@@ -33,6 +34,8 @@ static enum status find_next_turn(struct call_queue *q)
     struct calls_key at = calls_key(CALLS_TURNS, q->serial, NULL);
     enum status status = seek(q, &at, CALLS_FRONT_SIZE, NULL);
     q->counts.next_ms = status ? 0 : (int64_t)load_be64(at.bytes + CALLS_FRONT_SIZE);
+    if (!status && q->counts.next_ms < q->counts.held_ms)
+        q->counts.next_ms = q->counts.held_ms;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
@@ -99,6 +102,15 @@ enum status group_first(struct call_queue *q, const char *name, struct calls_key
     return seek_first(q, name, ret, &q->row);
 }
 
+/* A call keeps its place while it waits for an answer or a retry. So by default a group with a name gets only a part of
+ * the places: the other groups go on while its receiver is down. */
+bool group_is_full(const struct call_queue *q, const char *name, const struct call_group *group)
+{
+    if (q->group_max > 0)
+        return group->running >= q->group_max;
+    return name[0] != '\0' && (2 * group->running >= q->counts.most || group->running >= GROUP_PLACES_DEFAULT);
+}
+
 enum status group_end_turn(struct call_queue *q, struct call_group *group)
 {
     if (group->turn_ms == 0)
@@ -134,7 +146,7 @@ enum status group_save(struct call_queue *q, const char *name, struct call_group
     if (status && status != STATUS_NOT_FOUND)
         return status;
     const int64_t at_ms = has_call ? (int64_t)load_be64(key.bytes + key.size - CALLS_PLACE_SIZE) : 0;
-    const bool has_turn = has_call ? group->running < q->group_max : ready_ms > q->a->wall_ms;
+    const bool has_turn = has_call ? !group_is_full(q, name, group) : ready_ms > q->a->wall_ms;
     status = set_turn(q, name, group, !has_turn ? 0 : at_ms > ready_ms ? at_ms : ready_ms);
     if (status || has_call || has_turn || group->running > 0)
         return status ? status : group_store(q, name, group);

@@ -79,6 +79,7 @@ static const struct member_field counts_fields[] = {
     INT(5, call_counts, tickets),
     INT(6, call_counts, turns),
     INT(7, call_counts, most),
+    INT(8, call_counts, held_ms),
 };
 static const struct member_field group_fields[] = {
     INT(1, call_group, running),

@@ -56,7 +56,7 @@ static enum status start_first(struct taking *t, const char *name, struct call_g
     struct call_queue *q = &t->q;
     struct calls_key key;
     struct call call;
-    if (t->left <= 0 || group->running >= q->group_max || group->ready_us > q->a->wall_ms * 1000)
+    if (t->left <= 0 || group_is_full(q, name, group) || group->ready_us > q->a->wall_ms * 1000)
         return STATUS_NOT_FOUND;
     enum status status = group_first(q, name, &key);
     if (!status)

@@ -175,6 +175,32 @@ static void groups_take_turns_within_their_limits(void **state)
     assert_string_equal(take(&w, 8), "a3 ");
 }
 
+static void by_default_a_group_leaves_places_for_the_others(void **state)
+{
+    struct world w;
+    begin(&w, state, (struct job_rules){0}, 6);
+    put_many(&w, "a", 9, "down", 0);
+    assert_string_equal(take(&w, 8), "a0 a1 a2 ");
+    const struct id of_a = w.take.slots[0].execution;
+    assert_int_equal(counts_of(&w).next_ms, 0);
+    put_many(&w, "b", 1, "up", 0);
+    assert_string_equal(take(&w, 8), "b0 ");
+    end(&w, of_a, RUN_FAILED);
+    assert_string_equal(take(&w, 8), "a3 ");
+}
+
+static void a_group_has_100_places_unless_it_has_no_name(void **state)
+{
+    struct world w;
+    begin(&w, state, (struct job_rules){0}, 202);
+    put_many(&w, "a", 101, "a", 0);
+    (void)take(&w, 202);
+    assert_int_equal(counts_of(&w).of[CALL_RUNNING], 100);
+    put_many(&w, "b", 103, "", 0);
+    (void)take(&w, 202);
+    assert_int_equal(counts_of(&w).of[CALL_RUNNING], 202);
+}
+
 static void a_new_call_passes_a_crowd_of_groups(void **state)
 {
     struct world w;
@@ -365,6 +391,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_key_moves_a_waiting_call_and_no_other),
         TEST(groups_take_turns_within_their_limits),
+        TEST(by_default_a_group_leaves_places_for_the_others),
+        TEST(a_group_has_100_places_unless_it_has_no_name),
         TEST(a_new_call_passes_a_crowd_of_groups),
         TEST(the_rate_outlives_the_last_call),
         TEST(a_lost_call_returns_until_it_has_failed),
