@@ -203,6 +203,8 @@ static struct chronos_result checked_result(struct plugin_host_data *data, uint6
         run_misbehaviour(data, run_token, "complete() was called with a negative retry_after_ms; it is ignored");
         result.retry_after_ms = 0;
     }
+    if (data->component->abi_minor == 0) /* they were reserved, and hosts did not read them */
+        result.attributes = NULL;
     check_attributes(&result);
     return result;
 }
