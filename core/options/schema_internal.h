@@ -102,7 +102,6 @@ must_use enum status schema_resolve(const struct plugin_secret_resolver *resolve
 enum value_escape {
     VALUE_REFUSED,
     VALUE_IN_TEXT,
-    VALUE_IN_ARGUMENT,
     VALUE_IN_JSON,
     VALUE_IN_XML,
     VALUE_IN_URL,

@@ -40,9 +40,9 @@ static bool states_places(const struct plugin_schema *schema)
 
 static uint32_t guess_place(const struct schema_option *option, const char *text)
 {
-    static const char words[][10] = {"file",   "path",    "dir",    "folder", "cwd",   "host",    "server",
-                                     "addr",   "port",    "socket", "user",   "login", "command", "cmd",
-                                     "script", "program", "exec",   "argv",   "sql",   "query",   "statement"};
+    static const char words[][10] = {"file", "path",   "dir",  "folder", "cwd",     "host",  "server",   "addr",
+                                     "port", "socket", "user", "login",  "command", "cmd",   "script",   "program",
+                                     "exec", "argv",   "args", "stdin",  "sql",     "query", "statement"};
     if (option->flags & (CHRONOS_OPTION_ADMINISTRATOR | CHRONOS_OPTION_ADMINISTRATOR_IF_NEGATIVE))
         return CHRONOS_OPTION_VALUES_NEVER;
     if (schema_option_is_url(option))
@@ -116,8 +116,6 @@ enum value_escape value_escape_of(const struct plugin_schema *schema, const cJSO
         return chooses_place(item->string) ? VALUE_REFUSED : VALUE_IN_HEADER;
     case CHRONOS_OPTION_VALUES_TOPIC:
         return VALUE_IN_TOPIC;
-    case CHRONOS_OPTION_VALUES_ARGUMENTS:
-        return VALUE_IN_ARGUMENT;
     default:
         return VALUE_REFUSED;
     }
@@ -147,19 +145,8 @@ struct check {
     size_t count;
 };
 
-/* As in sh -c, bash -lc and perl -e. */
-static bool announces_script(const char *argument)
-{
-    if (argument == NULL || argument[0] != '-')
-        return false;
-    const size_t size = strlen(argument);
-    return (size <= 4 && strchr("ceE", argument[size - 1]) != NULL) || strcmp(argument, "--eval") == 0 ||
-           strcmp(argument, "--command") == 0;
-}
-
-/* `previous`: of a list. NULL: the item may have values. */
-static const char *find_problem(const struct check *c, const struct schema_option *option, const cJSON *item,
-                                const cJSON *previous)
+/* NULL: the item may have values. */
+static const char *find_problem(const struct check *c, const struct schema_option *option, const cJSON *item)
 {
     const char *text = item->valuestring;
     struct value_reference first;
@@ -167,30 +154,24 @@ static const char *find_problem(const struct check *c, const struct schema_optio
     case VALUE_REFUSED:
         return stated_place(option) == CHRONOS_OPTION_VALUES_BODY
                    ? "a body with parameters or outputs needs a fixed Content-Type that is not multipart"
-                   : "a parameter or output here could change what the job does; pass it as data: in an environment "
-                     "variable, in the path, query or body of a request, or as a parameter of SQL";
+                   : "a parameter or output here could change what the job does; in a command use $CHRONOS_PARAM_NAME, "
+                     "or env for an output; elsewhere the path, query or body of a request, or a parameter of SQL";
     case VALUE_IN_URL:
         return value_reference_next(&(struct bytes){text, strlen(text)}, &first) &&
                        value_url_has_server(text, first.whole.data, false)
                    ? NULL
                    : "parameters and outputs are possible in path and query; scheme, user, host and port must be fixed";
-    case VALUE_IN_ARGUMENT:
-        return previous != NULL && !announces_script(cJSON_GetStringValue(previous)) && strpbrk(text, " \t\r\n") == NULL
-                   ? NULL
-                   : "a parameter or output cannot be the program or a part of a script; give it an argument of its "
-                     "own, or an environment variable";
     default:
         return NULL;
     }
 }
 
-static void check_item(struct check *c, const struct schema_option *option, const cJSON *item, const cJSON *previous)
+static void check_item(struct check *c, const struct schema_option *option, const cJSON *item)
 {
     const bool is_in_key = has_reference(item->string);
     if (!is_in_key && !value_references_exist(item))
         return;
-    const char *problem =
-        is_in_key ? "a name cannot have a parameter or output" : find_problem(c, option, item, previous);
+    const char *problem = is_in_key ? "a name cannot have a parameter or output" : find_problem(c, option, item);
     if (problem != NULL) {
         c->count++;
         c->report(c->arg, c->at.text, problem);
@@ -202,19 +183,18 @@ static void check_item(struct check *c, const struct schema_option *option, cons
 
 static void check_option(struct check *c, const struct schema_option *option, const cJSON *value)
 {
-    const cJSON *item, *previous = NULL;
+    const cJSON *item;
     int index = 0;
     c->at = schema_pointer_of(option->name);
     if (!schema_is_many(option)) {
-        check_item(c, option, value, NULL);
+        check_item(c, option, value);
         return;
     }
     cJSON_ArrayForEach(item, value) {
         const size_t size = item->string != NULL ? schema_pointer_push(&c->at, item->string, strlen(item->string))
                                                  : schema_pointer_push_index(&c->at, index++);
-        check_item(c, option, item, previous);
+        check_item(c, option, item);
         schema_pointer_pop(&c->at, size);
-        previous = item;
     }
 }
 

@@ -82,25 +82,12 @@ static enum status refuse(const struct writer *w, const struct value_reference *
                      (int)reference->name.size, (const char *)reference->name.data, why);
 }
 
-static bool options_have_ended(const struct value_text *job)
+static bool is_place_for_value(const struct writer *w)
 {
-    for (const cJSON *item = schema_lookup(job->config, job->option->name)->child; item != NULL && item != job->item;
-         item = item->next)
-        if (strcmp(item->valuestring, "--") == 0)
-            return true;
-    return false;
-}
-
-static enum status check_value(const struct writer *w, const struct value_reference *reference, const char *value)
-{
-    const char *text = w->out->data + w->begin, *end = w->out->data + w->out->size;
-    if (w->escape == VALUE_REFUSED || (w->escape == VALUE_IN_JSON && w->is_after_backslash) ||
-        (w->escape == VALUE_IN_URL && !value_url_has_server(text, end, true)))
-        return refuse(w, reference, "cannot stand in this place");
-    if (w->escape == VALUE_IN_ARGUMENT && text == end && value[0] == '-' && !is_one_json_value(value) &&
-        !options_have_ended(w->job))
-        return refuse(w, reference, "begins with \"-\" and would be an option; put the argument \"--\" before it");
-    return STATUS_OK;
+    if (w->escape == VALUE_IN_URL)
+        return w->out->size > w->begin &&
+               value_url_has_server(w->out->data + w->begin, w->out->data + w->out->size, true);
+    return w->escape != VALUE_REFUSED && !(w->escape == VALUE_IN_JSON && w->is_after_backslash);
 }
 
 static enum status add_value(struct writer *w, const struct value_reference *reference)
@@ -110,8 +97,10 @@ static enum status add_value(struct writer *w, const struct value_reference *ref
     const char *value = resolver->find_value(resolver->arg, reference, &is_json);
     if (value == NULL)
         return refuse(w, reference, "has no value in this run");
-    if (w->out->failed != STATUS_OK || check_value(w, reference, value) != STATUS_OK)
-        return w->out->failed != STATUS_OK ? STATUS_OK : w->err->code; /* the caller checks `out` */
+    if (w->out->failed != STATUS_OK)
+        return STATUS_OK; /* the caller checks `out` */
+    if (!is_place_for_value(w))
+        return refuse(w, reference, "cannot stand in this place");
     const size_t at = w->out->size;
     const bool stands_alone = w->escape == VALUE_IN_JSON && !w->is_in_string;
     const bool is_itself = stands_alone && (reference->job.size > 0 ? is_one_json_value(value) : is_json);

@@ -129,7 +129,7 @@ static const struct chronos_option container_options[] = {
      "File with logins for registries. Default: those that docker login and podman login write for the node's user."},
     {"image", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..512",
      "The image, such as docker.io/library/alpine:3."},
-    {"args", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST | CHRONOS_OPTION_VALUES_ARGUMENTS, NULL, "1..1000",
+    {"args", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST, NULL, "1..1000",
      "Arguments, instead of the image's own."},
     {"entrypoint", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST, NULL, "1..100",
      "The program, instead of the image's own."},

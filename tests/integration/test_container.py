@@ -89,11 +89,11 @@ class EngineCases:
         self.assertEqual(self.left(), [])
 
     def test_1_parameters_and_outputs(self):
-        script = '{ echo "a<<END"; echo -n "$CHRONOS_PARAM_TEXT$COPY$1"; echo; echo END; } >>"$CHRONOS_OUTPUTS"'
-        config = {"image": IMAGE, "args": ["sh", "-c", script, "sh", "${param:text}"], "environment": {"COPY": "${param:text}"}, "user": "1234",
+        script = '{ echo "a<<END"; echo -n "$CHRONOS_PARAM_TEXT$COPY"; echo; echo END; } >>"$CHRONOS_OUTPUTS"'
+        config = {"image": IMAGE, "args": ["sh", "-c", script], "environment": {"COPY": "${param:text}"}, "user": "1234",
                   "network": "none", "pull": "never"}
         run = Steps(self.node).run("container", config, {"text": NASTY}, outputs=["a"])
-        self.assertEqual(run.get("outputs"), {"a": 3 * NASTY}, run)
+        self.assertEqual(run.get("outputs"), {"a": 2 * NASTY}, run)
         self.assertEqual(self.left(), [])
 
     def test_2_errors_say_why(self):

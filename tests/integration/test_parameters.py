@@ -114,7 +114,7 @@ class Parameters(CtlCase):
                 ("/env/A", 'no job "aside" runs before', {"env": {"A": "${output:aside.file}"}}),
                 ("/env/A", 'declares no output "path"', {"env": {"A": "${output:checked.path}"}}),
                 ("/env/A", 'the parameter "zone"', {"env": {"A": "${param:zone}"}}),
-                ("/config/command", "as data", {"command": "echo ${param:region}"}),
+                ("/config/command", "$CHRONOS_PARAM_NAME", {"command": "echo ${param:region}"}),
                 ("/config/url", "host", {"webhook": "http://${param:region}.example.org/"})):
             with self.subTest(fields):
                 self.refused(self.send("wrong", "checked", **fields), field, contains)

@@ -20,13 +20,22 @@ ANSWER = ('\ufeff { "skip": [1, "]}\\"", {"a": null}], "data" : {"id": 123456789
 WRITE = 'printf "text<<END\\n%s\\nEND\\n" "$CHRONOS_PARAM_TEXT" >>"$CHRONOS_OUTPUTS"'
 
 
+def released_executor():
+    """The template of version 0.1.0 as "old", with rubbish in the members of its result that hosts did not read."""
+    text = (ROOT / "tests/abi/v0.1.0/executor.c").read_text().replace('"hello"', '"old"').replace("executor_hello", "executor_old")
+    before, call, after = text.partition("host->complete(")
+    return before + "result.attributes = (void *)8; result.n_attributes = 1; " + call + after
+
+
 class ValuesTest(TestCase):
     @classmethod
     def setUpClass(cls):
-        plugin = cls.enterClassContext(tempfile.TemporaryDirectory()) + "/executor_hello.so"
-        subprocess.run(["cc", "-shared", "-fPIC", "-pthread", f"-I{ROOT}/sdk/include", "-o", plugin, ROOT / "sdk/templates/executor/executor_hello.c"], check=True)
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        plugin, old, template = folder + "/executor_hello.so", folder + "/executor_old.so", (ROOT / "sdk/templates/executor/executor_hello.c").read_text()
+        for path, headers, source in (plugin, "sdk/include", template), (old, "tests/abi/v0.1.0", released_executor()):
+            subprocess.run(["cc", "-shared", "-fPIC", "-pthread", f"-I{ROOT}/{headers}", "-o", path, "-xc", "-"], input=source, text=True, check=True)
         cls.receiver = cls.enterClassContext(Receiver(lambda path, nth: (200, {}, b"ok" if path == "/plain" else ANSWER)))
-        cls.node = cls.enterClassContext(Node(LISTENS + f"plugins: {{load: [{{path: {plugin}}}]}}\nexecutors: {{hello: {{}}}}\n",
+        cls.node = cls.enterClassContext(Node(LISTENS + f"plugins: {{load: [{{path: {plugin}}}, {{path: {old}}}]}}\nexecutors: {{hello: {{}}, old: {{}}}}\n",
                                               environment={"SECRET": SECRET, "TRAP": '${param:text}"'}))
         cls.fleet = cls.enterClassContext(Fleet(cls.node))
         cls.fleet.add("web-1")
@@ -46,14 +55,9 @@ class ValuesTest(TestCase):
         return self.steps.run("shell", {"command": 'cat >"$CHRONOS_OUTPUTS"', "stdin": text}, **{"outputs": ["a"], **fields})
 
     def test_a_command_gets_values_as_they_are(self):
-        config = {"argv": ["sh", "-c", 'printf "%s|" "$CHRONOS_PARAM_TEXT" "$COPY" "$1" "$CHRONOS_PARAM_N"; cat', "sh", "${param:text}"],
-                  "env": {"COPY": "${param:text}$${param:text}"}, "stdin": "${param:text}"}
+        config = {"command": 'printf "%s|" "$CHRONOS_PARAM_TEXT" "$COPY" "$CHRONOS_PARAM_N"', "env": {"COPY": "${param:text}$${param:text}"}}
         run = self.steps.run("shell", config, {"text": NASTY, "n": 5})
-        self.assertEqual(run["output"], f"{NASTY}|{NASTY}${{param:text}}|{NASTY}|5|{NASTY}")
-
-    def test_a_value_is_no_option(self):
-        self.assertIn("would be an option", self.failure(self.steps.run("shell", {"argv": ["echo", "${param:a}"]}, {"a": "-n"})))
-        self.assertEqual(self.steps.run("shell", {"argv": ["echo", "${param:n}", "--", "${param:a}"]}, {"a": "-n", "n": -1})["output"], "-1 -- -n\n")
+        self.assertEqual(run["output"], f"{NASTY}|{NASTY}${{param:text}}|5|")
 
     def test_a_request_keeps_its_structure(self):
         target, headers, body = self.sent({"text": NASTY, "n": 5, "tree": {"a": [NASTY]}, "digits": "12"},
@@ -89,13 +93,15 @@ class ValuesTest(TestCase):
     def test_refused_places(self):
         url, x = self.receiver.url, "${param:x}"
         for executor, config, field in (
-                ("shell", {"command": "echo " + x}, "command"), ("shell", {"argv": [x]}, "argv/0"), ("shell", {"argv": ["sh", "-c", x]}, "argv/2"),
-                ("shell", {"argv": ["env", "echo " + x]}, "argv/1"), ("shell", {"command": ":", "cwd": "/" + x}, "cwd"),
+                ("shell", {"command": "echo " + x}, "command"), ("shell", {"argv": [x]}, "argv/0"), ("shell", {"command": "sh", "stdin": x}, "stdin"),
+                ("shell", {"argv": ["echo", x]}, "argv/1"), ("shell", {"command": ":", "cwd": "/" + x}, "cwd"),
                 ("shell", {"command": ":", "env": {x: "a"}}, "env/" + x), ("http", {"url": url + x}, "url"), ("http", {"url": "${env:SECRET}" + x}, "url"),
                 ("http", {"url": url, "headers": {"host": x}}, "headers/host"), ("http", {"url": url, "tls": {"ca_file": "/" + x}}, "tls/ca_file"),
                 ("http", {"url": url, "body": x, "headers": {"Content-Type": "multipart/form-data; boundary=b"}}, "body")):
             answer = self.node.post("/api/v1/jobs", {"name": "refused", "schedule": "@manually", "params": {"x": {"default": "a"}}, "executor": executor, "config": config})
             self.problem(answer, 422, "INVALID", field="/config/" + field)
+            if field.startswith(("command", "argv", "stdin")):
+                self.assertIn("use $CHRONOS_PARAM_NAME, or env for an output", json.dumps(answer.json))
 
     def test_references_are_text_until_a_job_above_declares_a_value(self):
         first = self.steps.create("shell", {"command": ":"}, name="late")
@@ -120,6 +126,14 @@ class ValuesTest(TestCase):
         run = self.steps.run("shell", {"command": 'stat -c %a "$CHRONOS_OUTPUTS"; echo "a=$CHRONOS_OUTPUTS" >>"$CHRONOS_OUTPUTS"'}, outputs=["a"])
         self.assertEqual((run["output"], os.path.exists(run["outputs"]["a"])), ("600\n", False))
         self.assertEqual(self.steps.run("shell", {"command": "echo ${CHRONOS_OUTPUTS-none}"})["output"], "none\n")
+
+    def test_a_link_or_fifo_in_the_place_of_the_file_is_not_read(self):
+        other = self.fleet.folder / "other"
+        other.write_text("a=1")
+        for make in f"ln -s {other}", "mkfifo":
+            run = self.steps.run("shell", {"command": f'rm "$CHRONOS_OUTPUTS"; {make} "$CHRONOS_OUTPUTS"; printf %s "$CHRONOS_OUTPUTS"'}, outputs=["a"])
+            self.assertIn("output a is missing", self.failure(run))
+            self.assertEqual((os.path.lexists(run["output"]), other.exists()), (False, True))
 
     def test_what_is_not_published(self):
         for command, words in (('echo a=1 >"$CHRONOS_OUTPUTS"; exit 1', "code 1"), ('printf "a=\\377" >"$CHRONOS_OUTPUTS"', "not UTF-8"),
@@ -150,7 +164,8 @@ class ValuesTest(TestCase):
         write, chain = {"command": 'printf a=%016000d 0 >"$CHRONOS_OUTPUTS"'}, []
         for _ in range(33):
             chain.append(self.steps.below(chain[-1], "shell", write, outputs=["a"]) if chain else self.steps.create("shell", write, outputs=["a"]))
-        users = [self.steps.below(chain[-1], "shell", {"command": "wc -c", "stdin": "".join(f"${{output:{job['name']}.a}}" for job in jobs)})
+        users = [self.steps.below(chain[-1], "shell", {"command": "env | sed -n 's/^PART_[0-9]*=//p' | tr -d '\\n' | wc -c",
+                                                       "env": {f"PART_{i}": f"${{output:{job['name']}.a}}" for i, job in enumerate(jobs)}})
                  for jobs in (chain[1:], chain)]
         fits, too_large = self.steps.round(chain[0], *(job["name"] for job in users))
         self.assertEqual(fits["output"], "512000\n")
@@ -195,6 +210,18 @@ class ValuesTest(TestCase):
             run = self.steps.run("shell", {"command": "exit 3"}, skip_exit_codes=[3], outputs=["a"], placement=placement, retry_policy={"max_attempts": 3})
             self.assertEqual((run["status"], run["reason"], run["exit_code"], run.get("error"), len(run["attempts"])), ("success", "skips_rest", 3, None, 1))
         self.assertEqual(self.steps.run("shell", {"command": "exit 4"}, skip_exit_codes=[3])["status"], "failed")
+
+    def test_skip_exit_codes_are_those_of_the_version_that_runs(self):
+        for placement in None, {"hosts": ["web-1"]}:
+            run = self.steps.run("shell", {"command": "exit 3"}, skip_exit_codes=[3], placement=placement)
+            self.assertEqual(self.node.patch(f"/api/v1/jobs/{run['job_id']}", {"skip_exit_codes": None}).status, 200)
+            replay = self.node.ended(self.node.post(f"/api/v1/executions/{run['id']}/replay").json["id"])
+            self.assertEqual((replay["status"], replay["reason"]), ("success", "skips_rest"))
+
+    def test_a_plugin_of_a_release(self):
+        run = self.steps.run("old", {"name": "${param:x}"}, {"x": "${env:SECRET}"})
+        self.assertIn("Hello, ${env:SECRET}!", run["output"])
+        self.assertIn("output greeting is missing", self.failure(self.steps.run("old", {}, outputs=["greeting"])))
 
     def test_an_autonomous_job_has_its_defaults(self):
         job = self.steps.create("shell", {"command": 'printf %s "$A"; exit 3', "env": {"A": "${param:text}"}}, params={"text": {"default": NASTY}},

@@ -55,7 +55,7 @@ static void test_the_server_of_a_url_is_fixed(void **state)
 static void test_flags_that_do_not_fit(void **state)
 {
     static const struct chronos_option wrong[] = {
-        TEXT("a", CHRONOS_OPTION_VALUES_ARGUMENTS),
+        TEXT("a", CHRONOS_OPTION_VALUES_TOPIC + CHRONOS_OPTION_VALUES_NEVER),
         TEXT("a", CHRONOS_OPTION_VALUES_MASK),
         {"a", CHRONOS_OPTION_STRING, CHRONOS_OPTION_VALUES_TEXT, NULL, NULL, "Help."}};
     struct plugin_schema *schema = NULL;
