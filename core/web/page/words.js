@@ -229,6 +229,8 @@ const ENDS = {
   team_limit: "skipped: the previous run still waited for other runs of its team",
   team_nodes: "skipped: the previous run still waited for a node of its team",
   skips_rest: "succeeded, and skips the steps below",
+  marked_done: "succeeded: a person marked it as done",
+  round_cancelled: "skipped: its round was cancelled",
   refused: "cancelled: the approval was refused",
   approval_timeout: "cancelled: nobody approved it in time",
   user: "cancelled by a person",
