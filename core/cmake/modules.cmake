@@ -8,9 +8,16 @@ function(chronos_module name)
   target_include_directories(chronos_${name} PUBLIC ${PROJECT_SOURCE_DIR}/core)
   target_link_libraries(chronos_${name} PRIVATE chronos_flags PUBLIC ${arg_USES})
   # The tests spend little time in these large modules, and sanitized code compiles in a third of the time without optimisation.
-  if(CHRONOS_SANITIZE AND name MATCHES "^(api|backup|config|ctl|history|job|membership|oidc)$")
+  if(CHRONOS_SANITIZE AND name MATCHES "^(agent|api|backup|config|cron|ctl|history|job|membership|oidc)$")
     target_compile_options(chronos_${name} PRIVATE -O0)
   endif()
+  # No figure of the benchmarks depends on this code, and -Os makes it smaller (packaging/README.md, "Measured").
+  foreach(source ${sources})
+    if(CHRONOS_OPTIMISES AND "${name}/${source}" MATCHES
+        "^(backup|cluster|config|cron|history|isolation|membership|oidc|sandbox|secrets|api/(access|cluster|cron|hosts|monitoring|openapi|resources|runs))/")
+      set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -Os)
+    endif()
+  endforeach()
 endfunction()
 
 # chronos_plugin(<name> SOURCES <file>... [USES <library>...])

@@ -65,6 +65,9 @@ elseif(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   target_compile_options(chronos_flags INTERFACE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
   # Unwind tables are an eighth of a program, and no code of Chronos unwinds a stack. Debuggers find them in the debug information instead.
   target_compile_options(chronos_flags INTERFACE -fno-asynchronous-unwind-tables -fno-unwind-tables)
+  target_compile_options(chronos_flags INTERFACE -ffunction-sections -fdata-sections)
+  target_link_options(chronos_flags INTERFACE -Wl,--gc-sections)
+  set(CHRONOS_OPTIMISES ON)
 endif()
 # The fuzzer needs the coverage of the code that a fuzz target calls, or it would search blindly. It could watch comparisons, too
 # (fuzzer-no-link), but that takes half of the time of all tests in this build, and finds no more in the time that the targets have.
