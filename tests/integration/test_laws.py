@@ -1,5 +1,5 @@
 # ctest: once release timeout=900
-"""Gives jobs random features, does random things to a cluster of three nodes, and checks eight laws after each step.
+"""Gives jobs random features, does random things to a cluster of three nodes, and checks nine laws after each step.
 
 | variable | default | |
 |---|---|---|
@@ -11,6 +11,7 @@
 
 Add a field in laws/features.py, an operation in laws/operations.py. laws/search.py lists the laws.
 Seeds that are multiples of 3 have a job on all hosts, and many operations on hosts. Seeds 2, 8, 14 and so on have an autonomous job.
+Seeds 1, 4, 7 and so on have a pipeline with values, resumes, approvals and calls: laws/pipeline_operations.py.
 """
 import itertools
 import json

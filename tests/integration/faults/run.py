@@ -20,6 +20,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 # pylint: disable=wrong-import-position
+import check_pipelines
 import check_registers
 import check_slots
 import network as net
@@ -30,6 +31,7 @@ from jobs import Jobs
 from network import Network
 from nodes import JOBS, Cluster
 from operators import TRIGGERED, Operators
+from pipelines import Calls, Rounds
 from registers import Clients
 
 CALM_S = 8.0  # before the first fault and after the last
@@ -133,19 +135,34 @@ class Test:
         jobs, registers = Jobs(self.cluster), Clients(self.cluster, self.chosen.seed)
         documents, operators = Documents(self.cluster, self.chosen.seed), Operators(self.cluster, self.chosen.seed)
         jobs.create()
-        clients = (registers, documents, operators)
+        rounds, calls = Rounds(self.cluster, self.chosen.seed), Calls(self.cluster, self.chosen.seed)
+        clients = (registers, documents, operators, rounds, calls)
         for one in clients:
             one.start()
         run_for(CALM_S)
         self.disturb()
         self.cluster.settle()
         self.say("healed")
+        calls.stop()  # its last calls become due meanwhile
         run_for(CALM_S)
         for one in clients:
             one.stop()
         jobs.disable()
         registers.read_all()
         self.judge(jobs, registers, documents, operators)
+        self.judge_pipelines(rounds, calls)
+
+    def judge_pipelines(self, rounds, calls):
+        self.problems += rounds.problems + calls.problems
+        rounds.finish(HEALED_S)
+        calls.finish(HEALED_S)
+        history = {"rounds": rounds.rounds, "calls": calls.calls, "call_runs": calls.runs(), "traces": rounds.traces(),
+                   "disturbances": [vars(d) for d in self.disturbances]}
+        (self.folder / "pipelines.json").write_text(json.dumps(history))
+        self.problems += check_pipelines.judge(history)
+        counts = rounds.counts + calls.counts
+        self.problems += [f"the test had no {name}" for name in ("resumes", "approve", "calls") if not counts[name]]
+        print("pipelines: " + ", ".join(f"{name} {count}" for name, count in sorted(counts.items())), flush=True)
 
     def judge(self, jobs, registers, documents, operators):
         history = {"jobs": jobs.jobs, "executions": self.executions(jobs), "effects": jobs.effects(),

@@ -9,14 +9,17 @@ from harness import instant
 
 HOSTS = ("host-1", "host-2")
 SCRIPT = """
-say() { echo "$1 $key $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $CHRONOS_SCHEDULED_TIME $CHRONOS_NODE_ID ${CHRONOS_FENCING_NUMBER:-0}" >>journal; }
+say() { echo "$1 $key $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $CHRONOS_SCHEDULED_TIME $CHRONOS_NODE_ID ${CHRONOS_FENCING_NUMBER:-0} $values" >>journal; }
+values="${CHRONOS_PARAM_REGION:--} ${INPUTS:--}"
 result=success fault=
 [ ! -e "fault-$key" ] || read -r fault <"fault-$key"
 case $fault in always | "attempt-$CHRONOS_ATTEMPT" | "$CHRONOS_NODE_ID") result=failed ;; esac
 say start
 [ ! -e "gate-$key" ] || { say held; flock -s 9; } 9<"gate-$key"
+[ -z "$CHRONOS_OUTPUTS" ] || echo "made=$CHRONOS_EXECUTION_ID" >>"$CHRONOS_OUTPUTS"
 say $result
 echo "$key says $result"
+[ "$fault" != nothing ] || exit 3
 [ $result = success ]
 """
 
@@ -30,6 +33,8 @@ class Attempt:
     node: str
     start: int
     fencing_number: int  # 0: none
+    region: str = None  # the parameter
+    inputs: str = None  # the outputs of other jobs, with commas
     end: float = math.inf
     result: str = None  # success or failed; None while it runs, and if it was killed
     was_held: bool = False
@@ -48,7 +53,7 @@ class Commands:
         return f"cd {self.folder}; key={key}; . ./script"
 
     def set_fault(self, key, fault="always"):
-        """`fault` is always, attempt-N, the name of a node, or None. It holds for attempts that start from now on."""
+        """`fault` is always, nothing (to do: exit code 3), attempt-N, the name of a node, or None. It holds for attempts that start from now on."""
         self.faults[key] = fault
         (self.folder / f"fault-{key}").write_text(f"{fault or ''}\n")
 
@@ -67,15 +72,15 @@ class Commands:
     def record(self, key, run, result):
         """Notes work that the test has done in place of a command."""
         with open(self.folder / "journal", "a") as journal:
-            journal.write("".join(f"{word} {key} {run['id']} 1 {run['scheduled_time']} elsewhere 0\n" for word in ("start", result)))
+            journal.write("".join(f"{word} {key} {run['id']} 1 {run['scheduled_time']} elsewhere 0 - -\n" for word in ("start", result)))
 
     def attempts(self, key=None):
         """In the order of their starts."""
         found, newest = [], {}
         for number, line in enumerate((self.folder / "journal").read_text().split("\n")[:-1]):
-            word, job, execution, attempt, time, node, fencing = line.split()
+            word, job, execution, attempt, time, node, fencing, *values = line.split()
             if word == "start":
-                found.append(Attempt(job, execution, instant(time), node, number, int(fencing)))
+                found.append(Attempt(job, execution, instant(time), node, number, int(fencing), *(None if value == "-" else value for value in values)))
                 newest[execution, attempt, node] = found[-1]
             elif word == "held":
                 newest[execution, attempt, node].was_held = True

@@ -22,7 +22,7 @@ NEED_THE_CLUSTER = ("depends_on", "depends_match", "locks", "max_runs", "disable
 
 @dataclass
 class Feature:
-    chance: float
+    chance: float  # 0: search.py or pipeline_operations.py gives it to jobs
     draw: Callable  # (random numbers, the keys of the jobs that may be parents) -> value
     check: Callable
 
@@ -38,7 +38,7 @@ def feature(name, chance, *values, draw=None):
 
 
 def draw_fields(random, keys):
-    fields = {name: one.draw(random, keys) for name, one in FEATURES.items() if random.random() < one.chance}
+    fields = {name: one.draw(random, keys) for name, one in FEATURES.items() if one.chance and random.random() < one.chance}
     if fields.get("depends_on") and random.random() < 0.9:
         fields.pop("schedule", None)
     if "rollout" in fields and random.random() < 0.9:
@@ -86,8 +86,21 @@ def draw_parents(random, keys):
 @feature("notify", 0.5, ["pager"])
 @feature("tags", 0.8, {"team": "ops"})
 @feature("ping", 0.08, {"grace": "9m"})
+@feature("outputs", 0)
+@feature("env", 0)
+@feature("skip_exit_codes", 0)
+@feature("approval", 0)
 def judged_by_other_laws(world, job, value):
     return ()
+
+
+@feature("params", 0)
+def commands_get_the_parameter(world, job, params):
+    for attempt in fresh_attempts(world, job):
+        run = world.runs[attempt.execution]
+        is_default = run["trigger"] in ("schedule", "catchup", "backfill") and not world.is_disturbed
+        if attempt.region != (params["region"]["default"] if is_default else run["params"]["region"]):
+            yield f"{attempt.execution} got {attempt.region}"
 
 
 @feature("schedule", 0.92, *SCHEDULES, "0 * * * *", "0 * * * *", ONCE)
@@ -162,6 +175,8 @@ def failures_are_retried(world, job, policy):
     for run in world.fresh(job.key):
         failed = [attempt.node if "hosts" in run else None for attempt in attempts if attempt.execution == run["id"] and attempt.result == "failed"]
         count = max(map(failed.count, failed), default=0)
+        if not count and "env" in job.fields:
+            continue  # it lacks an output, which law 9 judges
         if run["status"] == "failed" and run["trigger"] != "replay" and count != policy["max_attempts"] and not world.is_disturbed:
             yield f"{run['id']} failed after {count} attempts"
 

@@ -22,7 +22,7 @@ class Outcome(NamedTuple):
 def check_health(world):
     yield from history_is_true(world)
     states = by_name(world.documents())
-    for job in world.jobs.values():
+    for job in () if world.pipeline else world.jobs.values():  # allowed_states knows no resumes and calls
         if states[job.name] not in (allowed := allowed_states(world, job)):
             yield f"{job.name} is {states[job.name]}, and should be {' or '.join(sorted(allowed))}"
     yield from views_agree(world, states)
@@ -38,6 +38,8 @@ def history_is_true(world):
     for run in world.runs.values():
         if run["status"] == "failed" and run["id"] in world.replays_of_failed_hosts and hosts_with(run, "status", "skipped"):
             continue  # it fails if one of its hosts gets no run
+        if run["status"] == "failed" and run["id"] not in last and "env" in world.jobs[run["key"]].fields:
+            continue  # it lacks an output, which law 9 judges
         did = last[run["id"]].result or "start" if run["id"] in last else "nothing"
         if did not in {"success": ("success",), "failed": ("failed",), "skipped": ("nothing", "failed", "start")}.get(run["status"], (did,)):
             yield f"{run['id']} of {run['key']} is {run['status']}, but its command did: {did}"

@@ -62,5 +62,5 @@ class Inbox(LocalServer):
 
     def open_alerts(self, notifier):
         """The last notice of each alert that nothing has closed."""
-        last = {notice.alert: notice for notice in self.accepted if notice.notifier == notifier}
+        last = {notice.alert: notice for notice in self.accepted if notice.notifier == notifier and notice.event != "approval"}  # it opens none
         return [notice for notice in last.values() if notice.event not in CLOSING]

@@ -7,7 +7,7 @@ from laws.results import has_attempts, meets, result_of
 
 
 def check_joins(world):
-    for job in world.unedited():
+    for job in () if world.pipeline else world.unedited():  # law 9 is stricter
         if job.parents:
             yield from starts_after_its_parents(world, job)
         if job.parents and job.is_active and world.before[job.key].is_active and not world.is_disturbed:

@@ -1,6 +1,6 @@
 """What users and machines do to the cluster. A step is a dict: "do" names the operation, and the rest are its arguments.
 
-To add an operation, add a function with @operation here or in host_operations.py.
+To add an operation, add a function with @operation here, in host_operations.py or in pipeline_operations.py.
 Shrinking takes steps away, so a step can find that it has nothing to do."""
 import copy
 from dataclasses import dataclass
@@ -111,7 +111,7 @@ def create(world, key, fields):
 
 
 def draw_edit(random, keys):
-    key, name = random.choice(keys), random.choice([*FEATURES, "depends_on", "depends_on", "schedule"])
+    key, name = random.choice(keys), random.choice([*(name for name, one in FEATURES.items() if one.chance), "depends_on", "depends_on", "schedule"])
     return {"job": key, "name": name, "value": FEATURES[name].draw(random, list(KEYS[:KEYS.index(key)])) if random.random() < 0.7 else None}
 
 
@@ -205,6 +205,8 @@ def export_and_import(world):
     for key in sorted(world.jobs, reverse=True):
         world.api("DELETE", f"/jobs/{world.jobs[key].id}")
     must(7, attempt(world, "job", "import", "-f", path))
+    for call in world.pipeline.calls if world.pipeline else ():
+        call.is_deleted |= call.time > world.clock.now()
     for job in world.jobs.values():
         job.id, job.is_paused, job.earlier, job.changed_step = world.get(f"/jobs/{job.name}")["id"], False, [], world.step
         job.is_disabled = not job.shown["enabled"]  # an export does not say why

@@ -18,10 +18,12 @@ from laws.hosts import CHANGING_HOST
 from laws.joins import check_joins
 from laws.operations import KEYS, draw_job, draw_step, perform
 from laws.pictures import check_rename
+from laws.pipeline_operations import draw_pipeline, region
+from laws.pipelines import check_pipeline
 from laws.world import Violation, World
 
 # In the order of checking: the last two send changes.
-LAWS = {5: check_rename, 4: check_joins, 8: check_fields, 1: check_health, 3: check_explain, 2: check_alerts, 7: check_export, 6: check_apply}
+LAWS = {9: check_pipeline, 5: check_rename, 4: check_joins, 8: check_fields, 1: check_health, 3: check_explain, 2: check_alerts, 7: check_export, 6: check_apply}
 EVENTUAL = {1, 2}  # metrics and messages follow a moment after the runs
 STEPS = 24
 SHRINKING_PATIENCE_S = 4  # only for guesses: what is reported has failed with the whole deadline
@@ -45,6 +47,8 @@ def draw_sequence(seed):
     numbers = random.Random(seed)
     keys = list(KEYS[:numbers.randint(3, len(KEYS))])
     steps = [{"do": "add_notifier", "name": name} for name in NOTIFIERS if numbers.random() < 0.85]
+    if seed % 3 == 1:
+        return steps + draw_pipeline(numbers)
     jobs = {key: draw_job(numbers, key) for key in keys}
     favourite = numbers.choice(keys)  # faults hide in several steps that concern one job
     is_about_hosts = seed % 3 == 0
@@ -52,6 +56,8 @@ def draw_sequence(seed):
         jobs[favourite]["fields"] |= draw_on_all_hosts(numbers)
     if seed % 6 == 2:
         jobs[favourite]["fields"] = make_autonomous(numbers, jobs[favourite]["fields"])
+    for key in keys[seed % 2::2]:
+        jobs[key]["fields"] |= {} if "ping" in jobs[key]["fields"] else {"params": region(key)}
     steps += [{"do": "create", **job} for job in jobs.values()]
     steps += [{"do": "fail", "job": favourite, "fault": CHANGING_HOST if is_about_hosts else "always"}] * (numbers.random() < 0.6)
     steps += [draw_step(numbers, keys + [favourite] * len(keys), only_on_hosts=is_about_hosts and numbers.random() < 0.4) for _ in range(STEPS)]
@@ -106,14 +112,16 @@ def without_fields(step, keeps):
 
 def guesses(best):
     """Yields simpler sequences, the boldest first. `best()` gives the shortest failure so far."""
-    setup = [step for step in best().steps[:-1] if step["do"] in ("add_notifier", "create")]
+    setup = [step for step in best().steps[:-1] if step["do"] in ("add_notifier", "pipeline", "create")]
     yield from (setup + [step for step in best().steps[-count:] if step not in setup] for count in (2, 4))
-    yield [without_fields(step, lambda name: name in ("schedule", "depends_on") or name in best().text) for step in best().steps]
+    yield [without_fields(step, lambda name: name in ("schedule", "depends_on", "params") or name in best().text) for step in best().steps]
     for size in (8, 4, 2, 1):
         for end in range(len(best().steps) - 1, size - 1, -size):
             if end < len(steps := best().steps):
                 yield steps[:end - size] + steps[end:]
     for index, step in enumerate(best().steps):
+        for name in step.keys() & {"faults", "refused", "at"}:
+            yield [{**one, name: None} if at == index else one for at, one in enumerate(best().steps)]
         for name in step.get("fields", ()):
             yield [without_fields(one, name.__ne__) if at == index else one for at, one in enumerate(best().steps)]
         for part in filter(None, map(step.get, ("start", "then"))):

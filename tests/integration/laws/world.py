@@ -38,7 +38,7 @@ def key_of(name):
 class Job:
     key: str
     name: str
-    fields: dict  # depends_on has keys
+    fields: dict  # depends_on and env have keys
     id: str = None
     is_disabled: bool = False  # by a person
     is_paused: bool = False
@@ -105,6 +105,8 @@ class World(Stage):
         self.step = 0
         self.disturbed_steps = set()  # those that did something while a run was going
         self.calm_hour = None  # the ticks of the second undisturbed hour, if this step had one
+        self.pipeline = None  # only in the sequences about one
+        self.attempts_before = 0  # how many had started when this step began
         self.memory = {}  # for laws that compare with an earlier step
         self.inbox.refuses = lambda notice: notice.notifier in self.down
         self.spare = Node(LISTENS, environment=dict(self.environment))  # an empty cluster for imports
@@ -135,15 +137,19 @@ class World(Stage):
                 {"name": "half-past", "weekly": [period(hour, CALENDARS["half-past"]) for hour in range(24)]}]
 
     def document(self, job):
-        """The job as its user writes it. It drops the parents and notifiers that it can't have."""
+        """The job as its user writes it. It drops the parents, outputs and notifiers that it can't have."""
         fields = {**job.fields, "depends_on": {key: on for key, on in job.parents.items() if key in self.jobs and key < job.key},
                   "notify": [name for name in job.fields.get("notify") or () if name in self.notifiers]}
+        above = {key for parent in fields["depends_on"] for key in {parent} | self.above(self.jobs[parent])}
+        fields["env"] = [key for key in fields.get("env", ()) if key in above and "outputs" in self.jobs[key].fields]
         job.fields = fields = {name: value for name, value in fields.items() if value}
         document = {"name": job.name, **fields}
         if job.parents:
             document["depends_on"] = [{"job": self.jobs[key].name, "on": on} for key, on in job.parents.items()]
         else:
             document.setdefault("schedule", "@manually")
+        if "env" in fields:
+            document["env"] = {"INPUTS": ",".join(f"${{output:{self.jobs[key].name}.made}}" for key in fields["env"])}
         if "ping" not in fields:
             document["command"] = self.commands.command(job.key)
         if job.is_disabled:
@@ -162,7 +168,9 @@ class World(Stage):
     def begin_step(self):
         self.step += 1
         self.before, self.calm_hour = copy.deepcopy(self.jobs), None
-        self.hosts_before = copy.deepcopy(self.hosts)
+        self.hosts_before, self.attempts_before = copy.deepcopy(self.hosts), len(self.commands.attempts())
+        if self.pipeline:
+            self.pipeline.passes = []
         self.node = self.cluster.nodes[self.step % len(self.cluster.nodes)]
         self.await_clock(self.node)
 
@@ -175,6 +183,8 @@ class World(Stage):
 
     def may_wait(self, run):
         job = self.jobs.get(key_of(run["job_name"]))
+        if run["reason"] == "approval":
+            return True
         if run["reason"] == "ping":
             return self.send_ping(job, run)
         if run["status"] == "pending" and run["reason"] in ("paused", "waiting") and job.is_paused:
@@ -188,7 +198,11 @@ class World(Stage):
     def activity(self):
         busy, runs = super().activity()
         lagging = [copy for copy in self.get("/host-jobs?lagging=true")["copies"] if copy["host"] not in self.absent]
-        return busy + [f"{copy['job_name']} lags on {copy['host']}" for copy in lagging], runs
+        return busy + [f"{copy['job_name']} lags on {copy['host']}" for copy in lagging] + self.due_calls(), runs
+
+    def due_calls(self):
+        called = {call.job for call in self.pipeline.calls} & {job.id for job in self.jobs.values()} if self.pipeline else ()
+        return [f"{call['key']} is due" for job in called for call in self.get(f"/jobs/{job}/calls?limit=1000")["calls"] if instant(call["at"]) <= self.clock.now()]
 
     def is_held_up(self, run):
         """By an absent host or a paused rollout, or by a run that waits for one of these."""
