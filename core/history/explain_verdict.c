@@ -225,6 +225,8 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
         const char *error = text_of(execution, "error");
         if (reason == REASON_PARENT && error != NULL)
             verdict_say(verdict, "It was skipped, because %s.", error);
+        if (reason == REASON_NONE && error != NULL)
+            verdict_say(verdict, "It failed before it started: %s.", error);
     } else {
         verdict_judge(verdict, EXPLAIN_RAN, NULL);
         say_end(verdict, run, execution);
