@@ -159,6 +159,8 @@ class ValuesTest(TestCase):
                              depends_on=[{"job": first["name"], "on": "any"}], placement=placement)
         for run in self.steps.round(first, "lacks-false", "lacks-true"):
             self.assertIn(f"no output {first['name']}.a", self.failure(run))
+            [answer] = self.steps.node.get(f"/api/v1/jobs/{run['job_id']}/explain?at={run['scheduled_time']}").json["answers"]
+            self.assertIn(f"no output {first['name']}.a", answer["detail"])
 
     def test_the_limit_of_all_values_of_a_run(self):
         write, chain = {"command": 'printf a=%016000d 0 >"$CHRONOS_OUTPUTS"'}, []

@@ -17,8 +17,9 @@ def check_explain(world):
 
 
 def was_due(world, tick, job):
-    """By its schedule, or because a parent has a run for this time."""
-    return job.is_scheduled_at(tick.time) or any(run["key"] in job.parents and (run["time"], run["step"]) == (tick.time, tick.step) for run in world.runs.values())
+    """By its schedule, or because a parent has a run for this time. A call starts no dependents."""
+    runs = [run for run in world.runs.values() if run["key"] in job.parents and run["trigger"] != "call"]
+    return job.is_scheduled_at(tick.time) or any((run["time"], run["step"]) == (tick.time, tick.step) for run in runs)
 
 
 def is_true(world, tick, job, answer, has_started):

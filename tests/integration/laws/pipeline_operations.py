@@ -1,8 +1,10 @@
 """The jobs and operations of the sequences about a pipeline. Law 9 knows the exact result of each, so only these may start runs."""
+import copy
+
 from harness import rfc3339
 
 from laws.commands import HOSTS
-from laws.flow import FIRST, NOTHING_TO_DO, Call, Pass, Pipeline, Round, steps_of
+from laws.flow import FIRST, NOTHING_TO_DO, Call, Pass, Pipeline, Round, follow, steps_of
 from laws.operations import KEYS, OPERATIONS, NothingToDo, edit, operation, perform, tick
 from laws.pipelines import runs_of_call
 
@@ -86,11 +88,16 @@ def decide_all(world, but=lambda run: False):
         world.settle()
 
 
+def nearest_to_run(world, one, key):
+    """Not a job whose calls could become due, because its gate would hold them, too."""
+    keys = [other for other in follow(world, copy.deepcopy(one), {}) if not waiting_calls(world, other)]
+    return min(keys, key=lambda other: abs(ord(other) - ord(key)), default=None)
+
+
 def go_through(world, one, start, faults=None, refused=None, at=None, during=None):
     """`start` begins the pass. The step `at` stays open for `during`: it waits for its approval, or else in its command."""
-    if at not in world.jobs or waiting_calls(world, at):
-        at = None
     set_faults(world, faults or {})
+    at = at and nearest_to_run(world, one, at)
     one.refused = refused
     world.pipeline.passes.append(one)
     if at and "approval" not in world.jobs[at].fields:
