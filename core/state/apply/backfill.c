@@ -170,7 +170,7 @@ static enum status begin(struct apply *a, const struct backfill *command, uint64
     struct backfill_row row = command->row;
     row.job = (struct bytes){command->job.bytes, sizeof command->job.bytes};
     row.created_ms = a->wall_ms;
-    row.asked_by = texts_one(a->origin.principal);
+    row.asked_by = texts_one(a->is_level_3 ? a->origin.principal : "");
     return save(a, key, &row);
 }
 

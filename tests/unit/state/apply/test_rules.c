@@ -478,6 +478,7 @@ static struct apply_result step(struct fixture *f, struct backfill *backfill, co
     backfill->slots = items;
     backfill->slot_count = count;
     backfill_encode(backfill, &command);
+    command_sign(&command, &(struct command_origin){.principal = "ann"});
     return fixture_apply(f, &command);
 }
 
@@ -500,6 +501,7 @@ static void a_backfill_goes_on_from_its_cursor(void **state)
     backfill.row.position = 1;
     assert_int_equal(step(f, &backfill, (const int64_t[]){1000}, 1, runs).status, STATUS_OK);
     assert_int_equal(step(f, &backfill, (const int64_t[]){1000}, 1, &runs[2]).status, STATUS_STALE); /* said twice */
+    assert_int_equal(need_open_run(f, &runs[0]).extras.triggered_by.size, 0); /* rows of level 2 lack it */
     run_to_end(f, &runs[0], &node, RUN_SUCCESS);
     assert_int_equal(count_rows(f, STATE_BACKFILLS), 1);
     backfill.from_cursor_ms = 1000;
