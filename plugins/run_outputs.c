@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include <chronos/plugin_values.h>
 
@@ -38,11 +39,12 @@ void run_outputs_deinit(struct run_outputs *outputs)
     *outputs = (struct run_outputs){.count = 0};
 }
 
+/* Case does not count: PostgreSQL names the column of `AS userId` "userid". */
 void run_outputs_set(struct run_outputs *outputs, const char *name, size_t name_size, const char *value, size_t size)
 {
     for (size_t i = 0; i < outputs->count; i++) {
         struct run_output_value *item = &outputs->items[i];
-        if (strlen(item->name) != name_size || memcmp(item->name, name, name_size) != 0) {
+        if (strlen(item->name) != name_size || strncasecmp(item->name, name, name_size) != 0) {
             continue;
         }
         free(item->value);

@@ -61,7 +61,7 @@ static enum status take_from(struct taken *t, const struct job_spec *spec, bool 
     cJSON *declared = document_member_parse(row.document, "params");
     bool done = declared != NULL;
     for (cJSON *item = done ? declared->child : NULL; done && item != NULL && t->count < TAKEN_MAX; item = item->next) {
-        if (cJSON_GetObjectItemCaseSensitive(t->declarations, item->string) != NULL)
+        if (cJSON_GetObjectItem(t->declarations, item->string) != NULL) /* in any case */
             continue;
         cJSON *copy = cJSON_Duplicate(item, true);
         if (!(done = cJSON_AddItemToObject(t->declarations, item->string, copy)))

@@ -5,7 +5,7 @@
 #include "base/codec.h"
 #include "job/links.h"
 #include "job/lookup.h"
-#include "state/rows/members.h"
+#include "state/rows/values.h"
 
 enum { PREFIX_SIZE = 9 }; /* of a link's key: kind and serial */
 
@@ -128,7 +128,7 @@ bool lineage_declares(struct lineage *lineage, const char *name)
     struct job_spec spec;
     for (const struct relative *at = NULL; (at = lineage_next(lineage, at)) != NULL;)
         if (lineage_read(lineage, at->serial, &spec) &&
-            (name != NULL ? texts_have(spec.rules.param_names, name)
+            (name != NULL ? value_names_have(spec.rules.param_names, name)
                           : spec.rules.param_names.size + spec.rules.outputs.size > 0))
             return true;
     return false;

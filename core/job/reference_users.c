@@ -5,6 +5,7 @@
 #include "job/references.h"
 #include "job/scope.h"
 #include "state/rows/members.h"
+#include "state/rows/values.h"
 
 struct search {
     struct state_view view;
@@ -58,7 +59,7 @@ static bool keeps(struct search *s, uint64_t user, const char *use)
 {
     struct lineage above;
     struct job_spec spec;
-    if (!lineage_read(&s->below, user, &spec) || texts_have(spec.rules.param_names, use) ||
+    if (!lineage_read(&s->below, user, &spec) || value_names_have(spec.rules.param_names, use) ||
         (references_is_changing(s->input, spec.name) && is_in_scope(s, user)))
         return true;
     begin_above(s, &above, true);

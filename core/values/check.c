@@ -152,7 +152,7 @@ enum status param_blame(struct error *err, const char *name, const char *member)
 static const struct param *find(const struct params *params, const char *name)
 {
     for (uint32_t i = 0; params != NULL && i < params->count; i++)
-        if (params->items[i].name[0] == name[0] && strcmp(params->items[i].name, name) == 0)
+        if (value_names_compare(params->items[i].name, name) == 0)
             return &params->items[i];
     return NULL;
 }

@@ -28,8 +28,8 @@ static enum status declare(const cJSON *item, bool is_map, struct buffer *names,
         return error_set_field(err, STATUS_INVALID, "/outputs",
                                "\"%.*s\": a name has 1 to 64 letters, digits and \"_\", and no digit first",
                                (int)utf8_cut(name, strlen(name), QUOTED_MAX), name);
-    if (texts_have(texts_of(names), name))
-        return error_set_field(err, STATUS_INVALID, "/outputs", "\"%s\" is given twice", name);
+    if (value_names_have(texts_of(names), name))
+        return error_set_field(err, STATUS_INVALID, "/outputs", "\"%s\" is given twice; case does not count", name);
     texts_add(names, name);
     if (!is_map || is_pointer(cJSON_GetStringValue(item)))
         return STATUS_OK;

@@ -173,15 +173,13 @@ static enum status read_members(struct declaring *d, const cJSON *declaration)
     return STATUS_OK;
 }
 
-/* Commands get the name in upper case, so names that differ only in case would be one variable. */
 static enum status check_name(const struct declaring *d, const char *name)
 {
-    if (!value_reference_is_name((struct bytes){name, strlen(name)}) ||
-        strpbrk(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL)
-        return refuse(d, "a name has 1 to 64 lower-case letters, digits and \"_\", and no digit first");
+    if (!value_reference_is_name((struct bytes){name, strlen(name)}))
+        return refuse(d, "a name has 1 to 64 letters, digits and \"_\", and no digit first");
     for (uint32_t i = 0; i < d->params->count; i++)
-        if (strcmp(d->params->items[i].name, name) == 0)
-            return refuse(d, "is given twice");
+        if (value_names_compare(d->params->items[i].name, name) == 0)
+            return refuse(d, "is given twice; case does not count");
     return STATUS_OK;
 }
 

@@ -203,6 +203,16 @@ class Parameters(CtlCase):
         self.ctl("run", "replay", run["id"], "--no-dependents")
         self.assertEqual(self.newest("greet", 2)["params"], params)
 
+    def test_case_does_not_count_in_names(self):
+        self.make("case-top", command='echo "orderid=$CHRONOS_PARAM_USERID" >>"$CHRONOS_OUTPUTS"', params={"userId": None, "region": "eu"}, outputs=["orderId"])
+        self.node.create(name="case-load", depends_on=["case-top"], params={"REGION": "asia"}, env={"A": "${param:userId} ${output:case-top.orderId}"},
+                         command='echo "$A"; env | grep PARAM_REGION')
+        self.ctl("job", "trigger", "case-top", "-p", "userId=7", "-p", "Region=us")
+        self.assertEqual(self.newest("case-top")["params"], {"region": "us", "userId": "7"})
+        self.assertEqual(self.newest("case-load")["output"], "7 7\nCHRONOS_PARAM_REGION=us\n")
+        self.assertEqual(list(self.node.get("/api/v1/jobs/case-load/params").json["params"]), ["REGION", "userId"])
+        self.ctl("job", "trigger", "case-load", "--wait", "-p", "userId=8", "--with-output", "case-top.orderId=9")
+
     def test_a_trigger_in_the_middle(self):
         self.ctl("job", "apply", "-f", self.chain("middle"))
         self.assertEqual(self.node.get("/api/v1/jobs/middle-load/params").json, {

@@ -1,8 +1,31 @@
 #include "state/rows/values.h"
 
+#include "state/rows/members.h"
+
 static size_t size_of(const struct value *value)
 {
     return (size_t)(value->text - value->name) + strlen(value->text) + 1;
+}
+
+static int fold(char c)
+{
+    return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : (uint8_t)c;
+}
+
+/* Not strcasecmp: the order is stored, so it must not depend on the locale. */
+int value_names_compare(const char *a, const char *b)
+{
+    for (; *a != '\0' && fold(*a) == fold(*b); a++)
+        b++;
+    return fold(*a) - fold(*b);
+}
+
+bool value_names_have(struct bytes names, const char *name)
+{
+    for (const char *at = NULL; (at = texts_next(names, at)) != NULL;)
+        if (value_names_compare(at, name) == 0)
+            return true;
+    return false;
 }
 
 /* A damaged list ends early. */
@@ -22,7 +45,7 @@ bool values_next(struct bytes list, struct value *value)
 bool values_find(struct bytes list, const char *name, struct value *ret)
 {
     for (struct value value = {.name = NULL}; values_next(list, &value);) {
-        if (strcmp(value.name, name) == 0) {
+        if (value_names_compare(value.name, name) == 0) {
             *ret = value;
             return true;
         }
@@ -37,7 +60,7 @@ void values_add(struct buffer *list, const char *name, enum value_kind kind, con
     if (list->failed)
         return;
     for (struct value value = {.name = NULL}; values_next(buffer_bytes(list), &value); at += size_of(&value)) {
-        const int order = strcmp(value.name, name);
+        const int order = value_names_compare(value.name, name);
         replaced = order == 0 ? size_of(&value) : 0;
         if (order >= 0)
             break;
@@ -58,7 +81,7 @@ void values_merge(struct bytes first, struct bytes second, struct buffer *out)
     struct value a = {.name = NULL}, b = {.name = NULL};
     bool has_a = values_next(first, &a), has_b = values_next(second, &b);
     while (has_a || has_b) {
-        const int order = !has_a ? 1 : !has_b ? -1 : strcmp(a.name, b.name);
+        const int order = !has_a ? 1 : !has_b ? -1 : value_names_compare(a.name, b.name);
         const struct value *next = order <= 0 ? &a : &b;
         buffer_append(out, next->name, size_of(next));
         if (order <= 0)
@@ -91,7 +114,7 @@ bool values_are_valid(struct bytes list)
     const char *previous = "";
     size_t size = 0;
     for (struct value value = {.name = NULL}; values_next(list, &value); previous = value.name) {
-        if (strcmp(previous, value.name) >= 0 || !utf8_valid(value.name, strlen(value.name), NULL) ||
+        if (value_names_compare(previous, value.name) >= 0 || !utf8_valid(value.name, strlen(value.name), NULL) ||
             !(value.kind == VALUE_JSON ? is_json(value.text)
                                        : value.kind == VALUE_TEXT && utf8_valid(value.text, strlen(value.text), NULL)))
             return false;

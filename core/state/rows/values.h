@@ -1,5 +1,5 @@
 /* Lists of values: the parameters or the outputs of a run. Each value is its name, NUL, its kind, its text, NUL. A list
- * is sorted by name (strcmp) and has each name once. Names and texts are UTF-8 without NUL. Pure. */
+ * is sorted by value_names_compare and has each name once. Names and texts are UTF-8 without NUL. Pure. */
 #ifndef CHRONOS_STATE_ROWS_VALUES_H
 #define CHRONOS_STATE_ROWS_VALUES_H
 
@@ -25,5 +25,9 @@ bool values_include(struct bytes all, struct bytes part);
 bool values_are_valid(struct bytes list);
 /* Writes a member with an object; nothing for an empty list. */
 void values_write(struct json_writer *w, const char *key, struct bytes list);
+
+/* Case does not count in names, in all functions here: commands get `region` and `REGION` as the same variable. */
+int value_names_compare(const char *a, const char *b);
+bool value_names_have(struct bytes names, const char *name); /* `names`: texts */
 
 #endif

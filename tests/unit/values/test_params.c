@@ -111,7 +111,8 @@ static void test_declarations(void **state)
         {"'a'", "/params: must be a map"},
         {"[1]", "/params: must be a map"},
         {"['a','a']", "/params/a: is given twice"},
-        {"{'Region':null}", "/params/Region: a name has 1 to 64 lower-case"},
+        {"['userId','REGION']", "{'userId':{'type':'text'},'REGION':{'type':'text'}}"},
+        {"['region','Region']", "/params/Region: is given twice"},
         {"{'a/b':null}", "/params: a name has"},
         {"{'a':['x']}", "/params/a: must be an object"},
         {"{'a':{'enum':[]}}", "/params/a: unknown field 'enum'"},
@@ -243,7 +244,7 @@ static void test_declared_outputs(void **state)
         {"{'id':'$.data.id'}", "/outputs/id: must be a JSON pointer"},
         {"{'id':'/a~'}", "/outputs/id: must be a JSON pointer"},
         {"['a.b']", "/outputs: 'a.b': a name has"},
-        {"['a','a']", "/outputs: 'a' is given twice"},
+        {"['a','A']", "/outputs: 'A' is given twice"},
         {"true", "/outputs: must be a list"},
     };
     (void)state;
