@@ -5,12 +5,14 @@
 #include "state/apply/pipelines/pipelines.h"
 #include "state/history.h"
 
-/* The limits by count and bytes, which spare no run. */
-static bool is_beyond_limits(const struct apply *a, const struct sweep *sweep, const struct job_marks *marks)
+static bool is_beyond_bytes(const struct apply *a, const struct sweep *sweep)
 {
-    if (sweep->per_job > 0 && marks && !marks->deleted && marks->executions > sweep->per_job)
-        return true;
     return sweep->max_bytes > 0 && a->state->work.executions_bytes > sweep->max_bytes;
+}
+
+static bool is_beyond_count(const struct sweep *sweep, uint64_t count)
+{
+    return sweep->per_job > 0 && count > sweep->per_job;
 }
 
 /* A run leaves after the one before it: lists of a job's runs end at the first one that is missing. A step of a sweep
@@ -80,21 +82,21 @@ enum status relink_run(struct apply *a, const struct id *next, const struct id *
     return apply_put(a, STATE_EXECUTIONS, KEY_BYTES(*next), buffer_bytes(&a->state->row));
 }
 
-/* An old run of a job that has more than `kept`. If it leaves, an older one that stays remains in the chain.
- * `is_needed`: its round has the newest failure of a job. */
+/* An old run of a job that has more than `kept`. If it leaves, an older one that stays remains in the chain. */
 static enum status thin_out(struct apply *a, const struct id *id, const struct execution_row *execution,
-                            const struct job_marks *marks, uint32_t kept, bool has_older, bool is_needed,
-                            bool *ret_leaves)
+                            const struct job_marks *marks, uint32_t kept, bool has_older, bool *ret_leaves)
 {
     struct history_place place;
     *ret_leaves = !has_older;
-    enum status status = history_find(a->state, &a->txn, &marks->newest, id, execution->status,
-                                      !has_older && !is_needed, &place, a->err);
+    if (has_older && marks->executions > 2 * HISTORY_SEARCH_MAX)
+        return STATUS_OK; /* the search would not reach it; see sweep_previous */
+    enum status status =
+        history_find(a->state, &a->txn, &marks->newest, id, execution->status, !has_older, &place, a->err);
     if (status)
         return status;
     a->result->sweep_examined += place.reads;
     if (place.is_found)
-        *ret_leaves = place.newer >= kept && !place.is_newest_of_kind && !is_needed;
+        *ret_leaves = place.newer >= kept && !place.is_newest_of_kind;
     return *ret_leaves && has_older ? relink_run(a, &place.next, &execution->previous) : STATUS_OK;
 }
 
@@ -104,26 +106,90 @@ static uint32_t kept_per_job(const struct apply *a)
     return count.size == 4 ? load_le32(count.data) : 0;
 }
 
+/* Whether its round keeps the run: it is open, or has the newest failure of a job. Without `kept`, a failure leaves at
+ * its age. */
+static enum status is_spared(struct apply *a, const struct sweep *sweep, const struct id *id,
+                             const struct execution_row *execution, bool *ret)
+{
+    struct round_row round = {.active = 0};
+    enum status status = a->is_level_3 ? load_round(a, round_of(id, execution), &round) : STATUS_OK;
+    *ret = round.active > 0 ||
+           (round.failures > 0 && (kept_per_job(a) > 0 || execution->completed_ms >= sweep->before_ms));
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* NOT_FOUND: the run is open or deleted. `ret_size`: as executions_bytes counts it. */
+static enum status read_older(struct apply *a, const struct sweep *sweep, const struct id *id,
+                              struct execution_row *ret, uint64_t *ret_size, bool *ret_is_spared)
+{
+    struct bytes row;
+    a->result->sweep_examined++;
+    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*id), &row);
+    if (status)
+        return status;
+    if (execution_row_decode(row, ret, a->err))
+        return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(*id));
+    *ret_size = ID_SIZE + row.size;
+    return is_spared(a, sweep, id, ret, ret_is_spared);
+}
+
+/* The runs from `at` to the oldest one. *ret 0: one of them is not spared. */
+static enum status count_spared(struct apply *a, const struct sweep *sweep, struct id at, uint32_t *ret)
+{
+    struct execution_row run;
+    uint64_t size;
+    bool stays = true;
+    enum status status = STATUS_OK;
+    for (*ret = 0; stays && *ret < HISTORY_SEARCH_MAX && !(status = read_older(a, sweep, &at, &run, &size, &stays));
+         at = run.previous)
+        *ret = stays ? *ret + 1 : 0;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* A run that follows spared ones leaves when the sweep is at its successor `next`, which keeps those in the chain.
+ * Spared runs do not count for the limit of the job. */
+static enum status sweep_previous(struct apply *a, const struct sweep *sweep, const struct id *next, struct id id,
+                                  struct job_marks *marks)
+{
+    const uint32_t young = kept_per_job(a) > 0 ? HISTORY_SEARCH_MAX : 0; /* thin_out decides about these */
+    struct execution_row run;
+    uint64_t size = 0;
+    uint32_t spared = 0;
+    bool stays = false;
+    if (!is_beyond_count(sweep, marks->executions) &&
+        (marks->executions <= young || id_time_ms(&id) >= sweep->before_ms))
+        return STATUS_OK;
+    enum status status = read_older(a, sweep, &id, &run, &size, &stays);
+    if (!status && !stays)
+        status = count_spared(a, sweep, run.previous, &spared);
+    if (status || spared == 0)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    const uint64_t others = marks->executions - spared;
+    if (!is_beyond_count(sweep, others) && (others <= young || run.completed_ms >= sweep->before_ms))
+        return STATUS_OK;
+    status = relink_run(a, next, &run.previous);
+    return status ? status : delete_execution(a, &id, &run, size, marks);
+}
+
 /* --- executions --- */
 
 /* `marks` NULL: the job is deleted. */
 static enum status must_leave(struct apply *a, const struct sweep *sweep, const struct id *id,
                               const struct execution_row *execution, const struct job_marks *marks, bool *ret)
 {
-    bool is_too_much = is_beyond_limits(a, sweep, marks), has_older = false;
+    const bool has_job = marks && !marks->deleted;
+    const bool is_too_much = is_beyond_bytes(a, sweep) || (has_job && is_beyond_count(sweep, marks->executions));
+    const uint32_t kept = has_job ? kept_per_job(a) : 0;
+    const bool is_old = execution->completed_ms < sweep->before_ms && (kept == 0 || marks->executions > kept);
+    bool stays = false, has_older = false;
     *ret = false;
-    if (!is_too_much && execution->completed_ms >= sweep->before_ms)
+    if (!is_too_much && !is_old)
         return STATUS_OK;
-    uint32_t kept = !is_too_much && marks && !marks->deleted ? kept_per_job(a) : 0;
-    if (kept > 0 && marks->executions <= kept)
-        return STATUS_OK;
-    struct round_row round = {.active = 0};
-    enum status status = a->is_level_3 && !is_too_much ? load_round(a, round_of(id, execution), &round) : STATUS_OK;
-    if ((status && status != STATUS_NOT_FOUND) || round.active > 0)
+    enum status status = is_beyond_bytes(a, sweep) ? STATUS_OK : is_spared(a, sweep, id, execution, &stays);
+    if (status || stays || (status = look_for_older(a, execution, &has_older)))
         return status;
-    status = look_for_older(a, execution, &has_older);
-    if (status || kept > 0)
-        return status ? status : thin_out(a, id, execution, marks, kept, has_older, round.failures > 0, ret);
+    if (kept > 0 && (has_older ? is_old && !is_beyond_bytes(a, sweep) : !is_too_much))
+        return thin_out(a, id, execution, marks, kept, has_older, ret);
     *ret = !has_older;
     return STATUS_OK;
 }
@@ -146,7 +212,10 @@ static enum status sweep_execution(struct apply *a, const struct sweep *sweep, s
     struct job_marks *of_job = status == STATUS_OK ? &marks : NULL;
     bool leaves;
     status = must_leave(a, sweep, &id, &execution, of_job, &leaves);
-    return status || !leaves ? status : delete_execution(a, &id, &execution, ID_SIZE + row.size, of_job);
+    if (status || leaves)
+        return status ? status : delete_execution(a, &id, &execution, ID_SIZE + row.size, of_job);
+    return a->is_level_3 && of_job && !marks.deleted ? sweep_previous(a, sweep, &id, execution.previous, &marks)
+                                                     : STATUS_OK;
 }
 
 static enum status sweep_executions(struct apply *a, const struct sweep *sweep)
@@ -168,8 +237,7 @@ static enum status sweep_executions(struct apply *a, const struct sweep *sweep)
         status = sweep_execution(a, sweep, key, row);
     }
     store_cursor_close(&cursor);
-    if (status == STATUS_NOT_FOUND && a->is_tagged && sweep->max_bytes > 0 &&
-        a->state->work.executions_bytes > sweep->max_bytes)
+    if (status == STATUS_NOT_FOUND && a->is_tagged && is_beyond_bytes(a, sweep))
         result->sweep_next.bytes[ID_SIZE - 1] = 1; /* again from the beginning */
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
