@@ -127,6 +127,47 @@ class Approval(CtlCase):
         self.post("cy", f"rounds/{round_id}/cancel")
         self.assertEqual(self.node.ended(run)["approval"]["state"], "withdrawn")
 
+    def ended_round(self, identifier):
+        return wait_for(lambda: (one := self.node.get(f"/api/v1/rounds/{identifier}").json)["completed_at"] and one, "the end of the round")
+
+    def test_a_mark_needs_an_approver(self):
+        self.make("extract")
+        self.make("load", "extract", approval={"role": "editor", "others_only": True})
+        self.make("report", "load")
+        self.make("alone", approval={"others_only": True})
+        for first, job, people in (("extract", "load", {"ann": "needs the role editor", "eve": "others_only"}), ("alone", "alone", {"eve": "others_only"})):
+            round_id, body = self.post("eve", f"jobs/{first}/trigger")["id"], {"mark_done": [{"job": job}]}
+            self.post("eve", f"executions/{self.barred(job, 'eve')}/refuse")
+            self.ended_round(round_id)
+            for who, why in people.items():
+                for query in ("", "?dry_run=true"):
+                    self.problem(self.ask(who, "POST", f"rounds/{round_id}/resume{query}", body), 403, "FORBIDDEN", why)
+            self.assertEqual(self.node.post(f"/api/v1/rounds/{round_id}/resume", body).status, 202)
+            self.assertEqual(self.ended_round(round_id)["status"], "success")
+
+    def test_resume_and_mark_on_hosts(self):
+        with Fleet(self.node) as fleet, Receiver() as hook:
+            self.node.put("/api/v1/notifiers/ops", {"webhook": hook.url, "group_wait": "0s", "on": ["failed", "recovered"]})
+            self.addCleanup(self.node.delete, "/api/v1/notifiers/ops")
+
+            def heard(*events):
+                wait_for(lambda: [event["event"] for *_, body in hook.received for event in json.loads(body)["events"]] == list(events), events)
+            fleet.add("db-1", "db-2")
+            fleet.job("all", hosts="db-*")
+            fleet.job("one", hosts="db-1", all=False, schedule=None, depends_on=["all"])
+            fleet.fail("all", "db-2")
+            round_id = self.node.trigger("all")["id"]
+            self.assertEqual(self.ended_round(round_id)["status"], "failed")
+            heard("failed")
+            self.post("ann", f"rounds/{round_id}/resume", {"mark_done": [{"job": "all"}]})
+            self.assertEqual((self.ended_round(round_id)["status"], fleet.started("one")), ("success", ["db-1"]))
+            self.assertEqual((self.health("all")["state"], self.node.execution(round_id)["status"]), ("ok", "failed"))
+            heard("failed", "recovered")
+            fleet.fail("all")
+            self.post("ann", f"rounds/{round_id}/resume", {"from": ["all"]})
+            self.assertEqual((self.ended_round(round_id)["status"], sorted(fleet.started("all")), fleet.started("one")),
+                             ("success", ["db-1", "db-1", "db-2", "db-2"], ["db-1"] * 2))
+
     def test_others_only_binds_who_began_a_backfill(self):
         self.make("extract", schedule="0 0 1 1 *", timezone="UTC", approval={"others_only": True})
         self.make("load", "extract", approval={"others_only": True})
@@ -228,6 +269,16 @@ class InCluster(TestCase):
             self.assertEqual(old.post(f"/api/v1/executions/{refused[1]}/refuse").status, 200)
             self.assertEqual(old.post(f"/api/v1/executions/{approved[-1]}/approve").status, 200)
             self.assertEqual([old.ended(run)["status"] for run in approved + refused], ["success"] * 3 + ["cancelled"] * 3)
+            self.resume_through_a_follower(cluster.followers()[0], refused[2])
+
+    def resume_through_a_follower(self, node, run):
+        def status():
+            return node.get(f"/api/v1/rounds/{run}?consistent=true").json["status"]
+        wait_for(lambda: status() == "cancelled", "the end of the round")
+        self.assertEqual(node.post(f"/api/v1/rounds/{run}/resume", {}).status, 202)
+        self.assertEqual(node.post(f"/api/v1/executions/{waiting(node, 'load')[0]['id']}/approve").status, 200)
+        wait_for(lambda: status() == "success", "the resumed round")
+        self.assertEqual(len({run["node_id"] for run in node.executions("load")[:3] if run["trigger"] == "replay"}), 3)
 
 
 if __name__ == "__main__":

@@ -224,13 +224,21 @@ class LifeTest(TestCase):
             self.assertEqual((after["previous"], after["digest"] == before["digest"]), (before["digest"], False))
             self.assertEqual(node.get("/api/v1/audit?limit=1").json["entries"][0]["action"], "host_key.rotate")
             fleet.add("web-2")
+            fleet.job("asks", approval=True)
+            asked = node.trigger("asks")["id"]
             snapshot = shutil.copy(node.post("/api/v1/cluster/snapshots").json["file"], fleet.folder)
             node.kill9()
             fleet.node = Node(config=config)
             fleet.node.arguments = ["--restore-snapshot", snapshot]
             with fleet.node:
                 self.assertEqual(fleet.run("after")["status"], "success")
-            self.assertEqual(sorted(fleet.started("after")), ["web-1", "web-2"])
+                lost = fleet.node.execution(asked)
+                self.assertEqual((lost["status"], lost["reason"], lost["approval"]["state"]), ("lost", "restored", "withdrawn"))
+                self.assertEqual(fleet.node.post(f"/api/v1/rounds/{asked}/resume", {}).status, 202)
+                (again,) = wait_for(lambda: fleet.node.get("/api/v1/approvals").json["approvals"], "the run to ask again")
+                fleet.node.post(f"/api/v1/executions/{again['id']}/approve")
+                self.assertEqual(fleet.node.ended(again["id"])["status"], "success")
+            self.assertEqual([sorted(fleet.started(name)) for name in ("after", "asks")], [["web-1", "web-2"]] * 2)
 
 
 if __name__ == "__main__":

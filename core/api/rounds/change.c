@@ -10,11 +10,13 @@
 #include "api/request/scan.h"
 #include "api/rounds/resume_body.h"
 #include "api/rounds/rounds.h"
+#include "api/runs/approvals.h"
 #include "job/document.h"
+#include "state/rows/members.h"
 
 struct round_change {
     bool is_resume, is_dry, has_key, is_repeated;
-    struct scope scope;
+    struct caller caller;
     struct id round;
     struct idempotency key;
     struct buffer request; /* its body */
@@ -63,6 +65,28 @@ static enum status read_body(struct round_change *change, struct round_reader *r
     return change->errors.count > 0 ? STATUS_INVALID : STATUS_OK;
 }
 
+/* A mark lets the steps below run, as an approval does. A later resume or repair makes the command stale, so the people
+ * of the round cannot change after this check. */
+static enum status check_marks(const struct round_change *change, struct round_reader *r)
+{
+    const struct resume_request *request = &change->body.request;
+    struct job_spec spec;
+    bool has_asked = false;
+    enum status status = state_round_was_asked_by(r->view, &r->round, change->caller.name, &has_asked, r->err);
+    for (uint32_t i = 0; i < request->mark_count && status == STATUS_OK; i++) {
+        if ((status = state_get_spec(r->view, request->marks[i].serial, &spec, r->err)) != STATUS_OK) {
+            status = status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the job is deleted */
+            continue;
+        }
+        const struct run_approval approval = {.role = spec.rules.approval_role,
+                                              .others_only = spec.rules.approval_others_only,
+                                              .askers = texts_one(has_asked ? change->caller.name : "")};
+        if (approval_check_caller(&approval, &change->caller, true, r->err) != STATUS_OK)
+            status = error_wrap(r->err, "cannot mark %s as done", spec.name);
+    }
+    return status;
+}
+
 static enum status prepare_resume(struct round_change *change, struct round_reader *r, struct graph *graph)
 {
     struct json_writer w = json_writer_on(&change->answer);
@@ -77,6 +101,8 @@ static enum status prepare_resume(struct round_change *change, struct round_read
         status = graph_add(graph, plan.steps[i].serial, &ignored);
     if (status == STATUS_OK)
         status = check_scope(r, graph);
+    if (status == STATUS_OK)
+        status = check_marks(change, r);
     if (status == STATUS_OK && change->is_dry)
         status = round_write_plan(r, graph, &plan, &w);
     else if (status == STATUS_OK)
@@ -103,7 +129,7 @@ static enum status prepare_command(struct round_change *change, struct round_rea
 static enum status write_answer(void *data, struct state_view *view, struct buffer *unused, struct error *err)
 {
     struct round_change *change = data;
-    struct round_reader r = {.view = view, .scope = &change->scope, .err = err};
+    struct round_reader r = {.view = view, .scope = &change->caller.scope, .err = err};
     struct json_writer w = json_writer_on(&change->answer);
     (void)unused;
     const enum status status = round_read(&r, &change->round);
@@ -113,7 +139,7 @@ static enum status write_answer(void *data, struct state_view *view, struct buff
 static enum status prepare(void *data, struct state_view *view, struct buffer *unused, struct error *err)
 {
     struct round_change *change = data;
-    struct round_reader r = {.view = view, .scope = &change->scope, .err = err};
+    struct round_reader r = {.view = view, .scope = &change->caller.scope, .err = err};
     struct idempotency_row earlier;
     struct job_spec spec;
     enum status status = change->has_key ? idempotency_find(view, &change->key, &earlier, err) : STATUS_NOT_FOUND;
@@ -233,7 +259,7 @@ static void handle_change(void *arg, const struct http_request *request, const s
         return;
     }
     change->is_resume = match->route->data != NULL;
-    change->scope = api->caller.scope;
+    change->caller = api->caller;
     buffer_init(&change->request, ENTRY_SIZE_MAX);
     buffer_init(&change->command, ENTRY_SIZE_MAX);
     buffer_init(&change->answer, API_ANSWER_MAX);

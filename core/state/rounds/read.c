@@ -238,6 +238,21 @@ enum status state_find_output(struct state_view *view, const struct id *round, c
     return status || values_find(outputs, name, ret) ? status : STATUS_NOT_FOUND;
 }
 
+enum status state_round_was_asked_by(struct state_view *view, const struct round *round, const char *principal,
+                                     bool *ret, struct error *err)
+{
+    struct values_row people;
+    struct execution_row run = {.round = round->id};
+    enum status status = round_get_values(view, round_key(ROUND_KEY_PARAMS, &round->id, 0), &people, err);
+    *ret = !status && texts_have(people.list, principal);
+    for (int i = 0; i < 2 && !status && !*ret; i++) { /* its first run, and the one that this replays */
+        const struct id id = run.round;
+        status = get_run(view, &id, &run, err);
+        *ret = !status && texts_have(run.triggered_by, principal);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 /* --- repairs --- */
 
 /* The tally of a job without dependents does not follow its rounds, so its newest run says it. */

@@ -39,6 +39,10 @@ must_use enum status state_get_outputs(struct state_view *view, const struct id 
 must_use enum status state_find_output(struct state_view *view, const struct id *round, const struct id *job,
                                        const char *name, struct value *ret, struct error *err);
 
+/* Whether this principal triggered, backfilled, replayed or resumed the round, as `approval.others_only` counts it. */
+must_use enum status state_round_was_asked_by(struct state_view *view, const struct round *round, const char *principal,
+                                              bool *ret, struct error *err);
+
 /* The round that a trigger of the job repairs, unless it has other values or overrides, or starts no dependents.
  * NOT_FOUND: there is none. */
 must_use enum status state_find_broken_round(struct state_view *view, uint64_t serial, struct id *ret,

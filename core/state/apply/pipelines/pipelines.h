@@ -48,6 +48,11 @@ must_use enum status round_go_on(struct apply *a, const struct id *round, uint32
 must_use enum status round_begin_work(struct apply *a, const struct id *round); /* the first part, and the event */
 must_use enum status resume_go_on(struct apply *a, const struct id *round, uint32_t *budget);
 
+/* rounds/health.c: a person has marked the step of this result as done. If its run is the job's present trouble, the
+ * job recovers; its last status and its last success stay. */
+must_use enum status health_mark_done(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                      const struct job_result *result);
+
 /* --- retention.c --- */
 
 /* Deletes a round that is not open; of a large one, SWEEP deletes the rest. */

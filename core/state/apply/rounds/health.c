@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/apply/rounds/rounds_internal.h"
+#include "state/apply/pipelines/pipelines.h"
 #include "state/calls/apply_internal.h"
 #include "state/rows/members.h"
 
@@ -338,6 +338,29 @@ enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks 
                              ? STATUS_OK
                              : count_health(a, serial, marks, result, counts);
     return status || (marks->flags & MARKS_HAS_RULES) == 0 ? status : note_last_run(a, serial, marks);
+}
+
+enum status health_mark_done(struct apply *a, uint64_t serial, struct job_marks *marks, const struct job_result *result)
+{
+    struct health_row health;
+    struct job_tally tally;
+    enum status status = get_health(a, serial, &health);
+    if (status)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    const bool heals = id_compare(&health.failed.execution, &result->execution) == 0 && health.failed_calls == 0;
+    if (heals)
+        CLEAR(&health, TROUBLE_FAILED, failed);
+    if (id_compare(&health.missed.execution, &result->execution) == 0)
+        CLEAR(&health, TROUBLE_MISSED, missed);
+    if ((status = save_health(a, serial, &health)) || !heals || (status = load_tally(a, serial, &tally)))
+        return status;
+    marks->failures = 0;
+    marks->flags &= (uint16_t)~MARKS_IS_UNTOLD;
+    if (tally.failures > 0) {
+        tally.failures = 0;
+        status = save_tally(a, serial, &tally);
+    }
+    return status ? status : report(a, serial, result, EVENT_RECOVERED, 1);
 }
 
 /* --- a backlog: one `failed` and one `recovered` at most --- */

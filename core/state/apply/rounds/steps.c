@@ -245,7 +245,7 @@ enum status step_settle(struct apply *a, struct step *step, struct job_marks *ma
         !marks->deleted &&
         (is_announced || (row->flags & ROUND_IS_REPAIR) != 0 || (marks->flags & MARKS_HAS_MORE) != 0))
         status = round_note_failure(a, step->serial, &step->round);
-    if (status || id_is_zero(&row->execution) || row->end.reason == REASON_MARKED_DONE)
+    if (status || id_is_zero(&row->execution))
         return status;
     struct job_result result = {.end = row->end,
                                 .flags = row->flags,
@@ -255,7 +255,8 @@ enum status step_settle(struct apply *a, struct step *step, struct job_marks *ma
                                 .execution = row->execution,
                                 .error = row->error,
                                 .nodes = row->nodes};
-    return count_job_result(a, step->serial, marks, &result);
+    return row->end.reason == REASON_MARKED_DONE ? health_mark_done(a, step->serial, marks, &result)
+                                                 : count_job_result(a, step->serial, marks, &result);
 }
 
 enum status step_settle_stored(struct apply *a, struct step *step)

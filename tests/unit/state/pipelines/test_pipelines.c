@@ -347,6 +347,29 @@ static void a_restored_round_goes_on_only_by_a_resume(void **state)
     assert_int_equal(JOB(p, 'd')->saw[0], JOB(p, 'a')->gave);
 }
 
+static void a_restore_ends_the_wait_for_approval(void **state)
+{
+    struct pipeline *p = *state;
+    struct buffer command = command_buffer();
+    JOB(p, 'b')->spec.rules.approval_role = 2;
+    pipeline_put_all(p, "a b:a c:b");
+    const struct id round = run_round_of(p, 'a', NULL, ""), asked = JOB(p, 'b')->run;
+    const uint32_t links = count_rows(p->f, STATE_LINKS);
+    p->f->unchecked = true; /* a restore publishes no changes */
+    restore_encode(
+        &(struct restore){.cluster = fixture_id(p->f), .snapshot_ms = p->f->now_ms, .restored_ms = p->f->now_ms},
+        &command);
+    assert_int_equal(fixture_apply(p->f, &command).status, STATUS_OK);
+    assert_ended(p->f, &asked, RUN_LOST, "restored");
+    assert_int_equal(marks_of(p->f, 2).asking, 0);
+    assert_int_equal(count_rows(p->f, STATE_LINKS), links - 1);
+    p->node = node_up(p->f, "n1", 2);
+    pipeline_finish(p);
+    assert_string_equal(steps_of(p, &round), "sfb");
+    resume(p, &round, "", "");
+    assert_int_equal(need_open_run(p->f, &JOB(p, 'b')->run).phase, PHASE_APPROVAL);
+}
+
 static void a_resume_uses_the_jobs_as_they_are_now(void **state)
 {
     struct pipeline *p = *state;
@@ -360,16 +383,26 @@ static void a_resume_uses_the_jobs_as_they_are_now(void **state)
     assert_int_equal(JOB(p, 'b')->saw['f' - 'a'], JOB(p, 'f')->gave);
 }
 
-static void a_mark_is_no_success_of_the_job(void **state)
+static void a_mark_heals_the_newest_failure(void **state)
 {
     struct pipeline *p = *state;
     pipeline_put_all(p, "a b:a");
-    const struct id round = run_round_of(p, 'a', NULL, "a");
-    resume(p, &round, "", "a");
-    assert_string_equal(steps_of(p, &round), "ds");
+    const struct id old = run_round_of(p, 'a', NULL, "b"), round = run_round_of(p, 'a', NULL, "b");
+    const struct id run = JOB(p, 'b')->run;
+    resume(p, &old, "", "b");
+    assert_int_equal(count_rows(p->f, STATE_HEALTH), 1);
+    resume(p, &round, "", "b");
+    assert_string_equal(steps_of(p, &round), "sd");
     assert_int_equal(status_of(p, &round), RUN_SUCCESS);
-    assert_int_equal(marks_of(p->f, 1).last_status, RUN_FAILED);
-    assert_false(is_same(run_round_of(p, 'a', NULL, ""), round));
+    assert_int_equal(count_rows(p->f, STATE_HEALTH), 0);
+    assert_int_equal(marks_of(p->f, 2).failures, 0);
+    assert_int_equal(marks_of(p->f, 2).last_status, RUN_FAILED);
+    assert_int_equal(ended(p->f, &run, (char[32]){""}), RUN_FAILED);
+
+    const struct id marked = run_round_of(p, 'a', NULL, "a");
+    resume(p, &marked, "", "a");
+    assert_string_equal(steps_of(p, &marked), "ds");
+    assert_false(is_same(run_round_of(p, 'a', NULL, ""), marked)); /* nothing is left to repair */
 }
 
 static void a_resume_of_an_older_round_keeps_the_health(void **state)
@@ -475,10 +508,67 @@ static void retention_keeps_open_rounds_and_newest_failures_whole(void **state)
     assert_int_equal(count_listed(p, 0, &oldest), 3); /* the third has the newest success of c */
     assert_true(is_same(oldest, failed));
 
-    pipeline_sweep(p, (struct sweep){.per_job = 2}, 1); /* the limits spare no run */
-    assert_int_equal(round_of(p, &failed).row.lost_parts, 1);
-    assert_int_equal(pipeline_resume(p, &failed, "", "", NULL), STATUS_CONFLICT);
+    pipeline_sweep(p, (struct sweep){.max_bytes = 1}, 1);
+    assert_int_equal(round_of(p, &open).row.lost_parts, 1); /* this limit spares no run */
+}
+
+static uint32_t count_chain(struct pipeline *p, uint64_t serial)
+{
+    struct execution_row run = {.previous = marks_of(p->f, serial).newest};
+    struct state_view view;
+    uint32_t count = 0;
+    OK(state_view_begin(p->f->state, &view, &failure));
+    for (struct id at = run.previous; state_get_execution(&view, &at, &run, &failure) == STATUS_OK; at = run.previous)
+        count++;
+    state_view_end(&view);
+    return count;
+}
+
+static void the_limit_of_a_job_does_not_count_the_runs_that_rounds_keep(void **state)
+{
+    struct pipeline *p = *state;
+    const struct trigger_cause alone = {.no_dependents = true};
+    struct id runs[4];
+    pipeline_put_all(p, "a b:a");
+    (void)run_round_of(p, 'a', NULL, "");
+    const struct id failed = run_round_of(p, 'a', NULL, "b");
+    const struct id between = run_round_of(p, 'a', NULL, "");
+    JOB(p, 'b')->is_held = true;
+    const struct id open = run_round_of(p, 'a', NULL, "");
+    for (size_t i = 0; i < ARRAY_COUNT(runs); i++)
+        runs[i] = run_round_of(p, 'a', &alone, "");
+    pipeline_sweep(p, (struct sweep){.per_job = 2}, 0);
+    assert_int_equal(round_of(p, &failed).row.lost_parts + round_of(p, &open).row.lost_parts, 0);
+    assert_int_equal(marks_of(p->f, 1).executions, 4);
+    assert_int_equal(count_chain(p, 1), 4);
+    assert_ended(p->f, &runs[2], RUN_SUCCESS, "");
+    assert_int_equal(pipeline_resume(p, &between, "b", "", NULL), STATUS_CONFLICT);
     assert_non_null(strstr(p->refusal.message, "retention"));
+
+    JOB(p, 'b')->is_held = false;
+    pipeline_finish(p);
+    (void)run_round_of(p, 'a', NULL, "b"); /* a newer failure */
+    pipeline_sweep(p, (struct sweep){.per_job = 2}, 0);
+    assert_int_equal(marks_of(p->f, 1).executions, 2);
+}
+
+static void a_job_with_many_runs_keeps_its_part_of_a_round(void **state)
+{
+    struct pipeline *p = *state;
+    pipeline_put_all(p, "a b:a");
+    const struct id failed = run_round_of(p, 'a', NULL, "b");
+    p->f->unchecked = true;
+    int64_t before_ms = 0;
+    for (int i = 0; i < HISTORY_SEARCH_MAX + 5; i++) {
+        before_ms = i == 5 ? p->f->now_ms + 1 : before_ms;
+        (void)run_round_of(p, 'a', &(struct trigger_cause){.no_dependents = true}, "");
+    }
+    pipeline_sweep(p, (struct sweep){.per_job = HISTORY_SEARCH_MAX + 2}, 1);
+    assert_int_equal(count_chain(p, 1), HISTORY_SEARCH_MAX + 3);
+    pipeline_sweep(p, (struct sweep){.before_ms = before_ms}, 1);
+    assert_int_equal(count_chain(p, 1), HISTORY_SEARCH_MAX + 1);
+    assert_int_equal(marks_of(p->f, 1).executions, HISTORY_SEARCH_MAX + 1);
+    assert_int_equal(round_of(p, &failed).row.lost_parts, 0);
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -498,18 +588,21 @@ int main(void)
         CASE(a_resume_is_refused_by_name),
         CASE(a_resume_uses_the_jobs_as_they_are_now),
         CASE(a_restored_round_goes_on_only_by_a_resume),
-        CASE(a_mark_is_no_success_of_the_job),
+        CASE(a_restore_ends_the_wait_for_approval),
+        CASE(a_mark_heals_the_newest_failure),
         CASE(a_resume_of_an_older_round_keeps_the_health),
         CASE(after_a_cancel_nothing_starts),
         CASE(approval_knows_who_triggered_and_resumed),
         CASE(rounds_are_listed_from_their_first_run_on),
         CASE(retention_keeps_open_rounds_and_newest_failures_whole),
+        CASE(the_limit_of_a_job_does_not_count_the_runs_that_rounds_keep),
     };
     const struct CMUnitTest large[] = {
         cmocka_unit_test(resumes_follow_a_model),
         cmocka_unit_test(interrupted_rounds_run_each_job_once),
         cmocka_unit_test(a_wide_round_takes_several_entries),
         CASE(a_resume_has_a_limit_of_steps),
+        CASE(a_job_with_many_runs_keeps_its_part_of_a_round),
         CASE(a_join_takes_a_limited_amount_of_outputs),
     };
     const int failures = RUN_ON_BACKENDS("pipelines", cases);
