@@ -163,6 +163,7 @@ class Approval(CtlCase):
             self.assertEqual((self.ended_round(round_id)["status"], fleet.started("one")), ("success", ["db-1"]))
             self.assertEqual((self.health("all")["state"], self.node.execution(round_id)["status"]), ("ok", "failed"))
             heard("failed", "recovered")
+            self.assertEqual(json.loads(hook.received[-1][-1])["subject"], "all is ok again")
             fleet.fail("all")
             self.post("ann", f"rounds/{round_id}/resume", {"from": ["all"]})
             self.assertEqual((self.ended_round(round_id)["status"], sorted(fleet.started("all")), fleet.started("one")),

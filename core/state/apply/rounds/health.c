@@ -110,6 +110,13 @@ static enum status report(struct apply *a, uint64_t serial, const struct job_res
     return add_event(a, &event);
 }
 
+/* A recovery that no run has brought. */
+static enum status report_recovery(struct apply *a, uint64_t serial)
+{
+    const struct job_result none = {.end.status = RUN_SUCCESS, .scheduled_ms = a->wall_ms, .error = "", .nodes = ""};
+    return report(a, serial, &none, EVENT_RECOVERED, 1);
+}
+
 /* --- results --- */
 
 /* By scheduled time. A trigger has the time of the request, which must not hide the result of a run that was created
@@ -360,7 +367,7 @@ enum status health_mark_done(struct apply *a, uint64_t serial, struct job_marks 
         tally.failures = 0;
         status = save_tally(a, serial, &tally);
     }
-    return status ? status : report(a, serial, result, EVENT_RECOVERED, 1);
+    return status ? status : report_recovery(a, serial);
 }
 
 /* --- a backlog: one `failed` and one `recovered` at most --- */
@@ -429,7 +436,6 @@ enum status count_backlog(struct apply *a, uint64_t serial, struct job_marks *ma
 enum status health_count_calls(struct apply *a, uint64_t serial, const struct job_marks *marks, int64_t failed,
                                const struct job_result *failure)
 {
-    const struct job_result none = {.end.status = RUN_SUCCESS, .scheduled_ms = a->wall_ms, .error = "", .nodes = ""};
     struct health_row health;
     enum status status = load_health(a, serial, &health);
     if (status || health.failed_calls == failed)
@@ -444,7 +450,7 @@ enum status health_count_calls(struct apply *a, uint64_t serial, const struct jo
     status = save_health(a, serial, &health);
     if (!status && failure != NULL && failed == 1)
         return report(a, serial, failure, EVENT_FAILED, 1);
-    return status || !recovers ? status : report(a, serial, &none, EVENT_RECOVERED, 1);
+    return status || !recovers ? status : report_recovery(a, serial);
 }
 
 /* --- other troubles --- */
