@@ -186,6 +186,14 @@ groups:
         annotations:
           summary: "{{ $value }} Chronos runs wait for a node that has free capacity and their executor"
 
+      - alert: ChronosCallsOverdue
+        expr: max by (job) (chronos_calls_overdue_seconds) > 900
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A Chronos call has been due for {{ $value | humanizeDuration }} and has not started"
+
       - alert: ChronosStartsLate
         expr: histogram_quantile(0.99, sum by (job, le) (rate(chronos_run_start_lateness_seconds_bucket[10m]))) > 1
         for: 10m

@@ -29,6 +29,9 @@ struct found_runs {
     int64_t from_ms, until_ms;
     struct found_run *items;
     uint32_t count, capacity;
+    /* From found_runs_read, about all runs of the job: */
+    bool has_calls;
+    int64_t deleted_ms; /* runs that retention has deleted were due until then; 0: there are none */
 };
 must_use enum status found_runs_add(struct found_runs *runs, const struct found_run *run, struct error *err);
 must_use enum status found_runs_read(struct explain_context *e, struct found_runs *runs); /* adds those of the job */
@@ -70,6 +73,8 @@ must_use enum status explain_report(struct explain_context *e, uint32_t host, in
 must_use enum status explain_unreported(struct explain_context *e, const struct found_run *run,
                                         struct verdict *verdict);
 void explain_no_slot(struct explain_context *e, int64_t at_ms, struct verdict *verdict);
+/* Corrects the verdict "not due" for the times of `runs`, which has no run, by the job's calls. */
+must_use enum status explain_calls(struct explain_context *e, const struct found_runs *runs, struct verdict *verdict);
 /* A local time that the clock skipped: it jumped forward at gap_end_ms. */
 void explain_gap(struct explain_context *e, int64_t gap_end_ms, struct verdict *verdict);
 

@@ -5,7 +5,7 @@
 
 enum { RUNS_SEARCHED_MAX = 32 }; /* the newest ones can be open or skipped */
 
-/* Both members stand before every text that somebody else chose, except the names of jobs, which have no quotes. */
+/* These members stand before every text that somebody else chose, except the names of jobs, which have no quotes. */
 struct bytes run_member(struct bytes json, const char *name)
 {
     char key[32];

@@ -5,7 +5,9 @@
 
 #include "state/state.h"
 
-/* The text of `reason` or `node_id`, which need no escapes; size 0: null. */
+#define RUN_MEMBER_CALL_KEY "call\":{\"key"
+
+/* The text of `reason`, `node_id` or RUN_MEMBER_CALL_KEY, which need no escapes; size 0: null. */
 struct bytes run_member(struct bytes json, const char *name);
 /* The node of the job's last run, which `last_status` in `marks` is of; "": it had none, or retention has deleted it.
  */

@@ -45,6 +45,10 @@ class OneNode(CtlCase):
         wanted = {"waiting": waiting, "running": running, "failed": failed} if waiting + running + failed else None
         wait_for(lambda: self.counts() == wanted, f"the counts {wanted}")
 
+    def explained(self, job, at):
+        [answer] = self.node.get(f"/api/v1/jobs/{job}/explain?at={at}").json["answers"]
+        return answer["result"], answer["detail"]
+
     def listed(self, query=""):
         keys, cursor = [], ""
         while cursor is not None:
@@ -59,12 +63,17 @@ class OneNode(CtlCase):
         self.assertAlmostEqual(instant(self.node.get(f"{CALLS}/a:b@c+d").json["at"]), time.time() + 72 * 3600, delta=600)
         self.assertIn('{"user":1}', self.out("call", "get", "remind", "a:b@c+d"))
         self.assertEqual((self.counts()["waiting"], self.node.metric("chronos_calls_waiting")), (1, 1))
-        self.add({"key": "a:b@c+d", "delay": "50ms", "params": {"user": 4711}})
+        self.assertEqual(self.explained("remind", self.node.get(f"{CALLS}/a:b@c+d").json["at"])[0], "future")
+        self.assertEqual(self.node.metric("chronos_calls_overdue_seconds"), 0)
+        self.assertEqual(self.out("call", "add", "remind", "--key", "a:b@c+d", "--delay", "50ms", "-p", "user=4711"), "call a:b@c+d replaced\n")
         self.wait_counts()
         [run] = self.node.executions("remind")
         self.assertEqual((run["trigger"], run["call"]), ("call", {"key": "a:b@c+d", "group": None}))
         self.assertRegex(run["output"], r"^4711 kind call_\w{26}\n$")
         self.assertGreaterEqual(run["started_at"], run["scheduled_time"])
+        self.assertRegex(self.out("run", "list", "--call", "a:b@c+d"), run["id"] + r".* call a:b@c\+d ")
+        self.assertEqual(self.out("run", "list", "--job", "remind", "--call", "a:b", "-o", "name"), "")
+        self.assertIn("calls start no dependents", self.explained("below", run["scheduled_time"])[1])
         replay = self.node.ended(self.node.post(f"/api/v1/executions/{run['id']}/replay").json["id"])
         self.assertEqual((replay["status"], replay["params"]), ("success", run["params"]))
         last = self.node.ended(self.node.trigger("remind", params={"user": 2})["id"])
@@ -78,12 +87,14 @@ class OneNode(CtlCase):
         self.remind(params={"text": {"default": ""}}, command="true")
         for field, call in (("/key", {"key": "k" * (CALL_KEY_MAX + 1)}), ("/key", {"key": "a/b"}), ("/key", {"key": 1}),
                             ("/group", {"group": "g" * (CALL_GROUP_MAX + 1)}), ("/at", {"at": "9999-01-01T00:00:00Z"}),
-                            ("/delay", {"delay": 5}), ("/delay", {"delay": "1h", "at": "2030-01-01T00:00:00Z"}),
+                            ("/at", {"at": "0001-01-01T00:00:00Z"}), ("/delay", {"delay": 5}), ("/delay", {"delay": "1h", "at": "2030-01-01T00:00:00Z"}),
                             ("/when", {"when": 1}), ("/params/other", {"params": {"other": 1}}),
                             ("/params", {"params": {"text": "x" * CALL_PARAMS_MAX}})):
             answer = self.node.post(CALLS, {"calls": [{"delay": "1h"}, call]})
             self.assertEqual([error["field"] for error in answer.json["errors"]], ["/calls/1" + field], answer)
         self.assertIn("1 to 1000", self.node.post(CALLS, {"calls": [{}] * (CALLS_PER_REQUEST_MAX + 1)}).json["detail"])
+        self.assertIn("use key, group, at, delay, params", self.node.post(CALLS, {"run_at": "x"}).json["errors"][0]["message"])
+        self.assertIn("line 3 ", self.err("call", "add", "remind", "-f", "-", stdin='{}\n\n{"key": 1}\n', code=1))
         self.assertIsNone(self.counts())
         longest = {"key": "k" * CALL_KEY_MAX, "group": "g" * CALL_GROUP_MAX, "delay": "1h", "params": {"text": "x" * (CALL_PARAMS_MAX - 7)}}
         self.assertEqual(len(set(self.add(longest, *[{"delay": "1h"}] * (CALLS_PER_REQUEST_MAX - 1)))), CALLS_PER_REQUEST_MAX)
@@ -93,7 +104,21 @@ class OneNode(CtlCase):
     def test_a_repeated_request_adds_nothing(self):
         self.remind()
         first, second = (self.node.post(CALLS, {"delay": "1h"}, headers={"Idempotency-Key": "once"}) for _ in range(2))
-        self.assertEqual((second.status, second.json, self.counts()["waiting"]), (202, first.json, 1))
+        self.assertEqual((second.status, second.json, self.counts()["waiting"]), (202, {"keys": first.json["keys"]}, 1))
+
+    def test_overdue_calls_are_seen(self):
+        self.remind(command="true", enabled=False)
+        self.add({"group": "a", "delay": "1h"}, {"key": "late", "group": "b"}, {"group": "b", "delay": "1h"})
+        at = self.node.get(f"{CALLS}/late").json["at"]
+        wait_for(lambda: 0 < self.node.metric("chronos_calls_overdue_seconds") <= time.time() - instant(at) + 1, "the gauge")
+        self.assertEqual(self.explained("remind", at), ("waiting", "The call late has this time, and waits."))
+        self.assertIn("No call has this time", self.explained("remind", "2100-01-01T00:00Z")[1])
+        self.assertIn("1 of them replaced", self.ctl("call", "add", "remind", "-f", "-", stdin='{"key": "x"}\n' * 2)[1])
+        snapshot = str(self.node.work / "calls.snapshot")
+        self.out("cluster", "snapshot", "-f", snapshot)
+        self.assertRegex(self.out("cluster", "restore", "--check", snapshot), r"calls +\d+ waiting")
+        self.assertIn("4 waiting, 0 failed", self.ctl("job", "delete", "remind")[1])
+        self.assertEqual(self.node.metric("chronos_calls_overdue_seconds"), 0)
 
     def test_lists_and_keys_that_look_like_paths(self):
         self.remind()
@@ -121,16 +146,22 @@ class OneNode(CtlCase):
             again = [self.node.get(f"{CALLS}/k{i}").json["idempotency_key"] for i in (0, 2, 4)]
             self.assertLess(set(again), set(keys_of(target)))
             wait_for(lambda: chat.received, "the message")
+            self.assertIn("--status failed", self.ctl("call", "list", "remind")[1])
+            self.assertIn("this key has no failed call", self.ctl("call", "repeat", "remind", "none", code=5)[1])
+            self.assertIn("this group has no failed call", self.ctl("call", "drop", "remind", "--group", "none", code=5)[1])
             is_broken = False
             self.assertEqual(self.out("call", "repeat", "remind", "--group", "a"), "failed calls repeated: 3\n")
             self.wait_counts(failed=3)
             self.assertEqual(sorted(keys_of(target)[6:]), again)
             self.assertEqual(self.node.post(f"{CALLS}/drop", {"keys": ["k5", "none", "k1"]}).json, {"count": 2})
+            self.assertEqual(self.node.get("/api/v1/audit?action=call.drop&limit=1").json["entries"][0]["after"],
+                             {"all": False, "keys": 3, "first_key": "k5", "calls": 2})
             self.assertEqual(self.job("remind")["health"]["state"], "failing")
             self.assertEqual(self.out("call", "drop", "remind", "--all"), "failed calls dropped: 1\n")
             self.assertEqual(self.job("remind")["health"]["state"], "ok")
             wait_for(lambda: b"recovered" in chat.received[-1][3], "the recovery")
             self.assertEqual(len(chat.received), 2)
+            self.assertIn("failed calls were dropped", json.loads(chat.received[-1][3])["text"])
 
     def test_more_failed_calls_than_one_entry_takes(self):
         self.remind(command="true", enabled=False, retry_policy={"max_attempts": 1})
@@ -154,6 +185,10 @@ class OneNode(CtlCase):
             self.wait_counts(waiting=4, running=3)
             self.assertEqual(self.listed("&status=running"), ["a0", "a1", "b0"])
             self.problem(self.node.delete(f"{CALLS}/a0"), 409, "CONFLICT", contains="cancel the run")
+            self.add({"key": "a0", "delay": "1h"})
+            self.assertIn("run cancel exec_", self.ctl("call", "delete", "remind", "a0")[1])
+            self.assertEqual(len(self.out("run", "list", "--job", "remind", "--call", "b0", "-o", "name").split()), 1)
+            wait_for(lambda: self.node.metric("chronos_calls_overdue_seconds") > 0, "calls of full groups to be overdue")
             self.node.patch("/api/v1/jobs/remind", {"max_concurrent": 10})
             self.wait_counts(waiting=3, running=4)
             answers.set()
@@ -196,6 +231,22 @@ class OneNode(CtlCase):
         holds()
         self.node.delete(f"/api/v1/pauses/{pause['id']}")
         self.wait_counts()
+
+
+class ShortHistory(TestCase):
+    def test_explain_does_not_deny_a_call_whose_run_is_deleted(self):
+        with Node(config="storage:\n  executions_per_job: 2\n") as node:
+            wait_for_level(node)
+            node.create(name="remind", schedule="@manually", command="true", enabled=False)
+            node.post(CALLS, {"key": "first"})
+            at = node.get(f"{CALLS}/first").json["at"]
+            node.post("/api/v1/jobs/remind/enable")
+            wait_for(lambda: "call_counts" not in node.get("/api/v1/jobs/remind").json, "the first call")
+            node.post(CALLS, {"calls": [{"delay": "5ms"}] * 20})
+            wait_for(lambda: not node.get("/api/v1/executions?call=first").json["executions"], "retention")
+            [answer] = node.get(f"/api/v1/jobs/remind/explain?at={at}").json["answers"]
+            self.assertEqual(answer["result"], "unknown")
+            self.assertIn("executions_per_job", answer["detail"])
 
 
 class OnAHost(TestCase):

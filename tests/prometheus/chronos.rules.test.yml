@@ -550,3 +550,22 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: chronos, instance: n1}
             exp_annotations: {summary: "Chronos node n1 uses 95% of agents.max_connections"}
+
+  - name: a call is due and does not start
+    interval: 30s
+    input_series:
+      - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x60'}
+      - {series: 'chronos_calls_overdue_seconds{job="chronos",instance="n1"}', values: '0+30x60'}
+      - {series: 'chronos_calls_overdue_seconds{job="chronos",instance="n2"}', values: '0+30x60'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="ChronosCallsOverdue"}', value: 1}
+    alert_rule_test:
+      - {alertname: ChronosCallsOverdue, eval_time: 19m, exp_alerts: []}
+      - alertname: ChronosCallsOverdue
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: chronos}
+            exp_annotations: {summary: "A Chronos call has been due for 25m 0s and has not started"}

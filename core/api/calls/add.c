@@ -23,7 +23,8 @@ struct adding {
     bool has_idempotency;
     uint32_t count;
     char first_key[CALL_KEY_MAX + 1];
-    struct buffer command, params, answer;
+    struct buffer command, params;
+    struct buffer answer; /* without its closing brace */
 };
 
 static void adding_free(void *data)
@@ -53,12 +54,12 @@ static enum status read_time(const struct adding *adding, const cJSON *object, i
     if (given == NULL)
         return STATUS_OK;
     const char *text = cJSON_IsString(given) ? given->valuestring : "";
-    if (at != NULL && (time_parse(text, strlen(text), &ms, err) != STATUS_OK || ms > latest_ms))
+    if (at != NULL && (time_parse(text, strlen(text), &ms, err) != STATUS_OK || ms <= 0 || ms > latest_ms))
         return error_set_field(err, STATUS_INVALID, "/at",
-                               "must be a time before 2200, such as \"2027-01-01T00:00:00Z\"");
+                               "must have the form \"2027-01-01T00:00:00Z\" (RFC 3339), after 1970 and before 2200");
     if (at == NULL && (duration_parse(text, strlen(text), &ms, err) != STATUS_OK || ms > latest_ms - adding->now_ms))
         return error_set_field(err, STATUS_INVALID, "/delay", "must be a duration such as \"72h\"");
-    *ret_ms = at == NULL ? adding->now_ms + ms : ms > 0 ? ms : 0;
+    *ret_ms = at == NULL ? adding->now_ms + ms : ms;
     return STATUS_OK;
 }
 
@@ -123,7 +124,6 @@ static enum status add_calls(struct adding *adding, const cJSON *body, struct er
     enum status status =
         member(body, "calls") != NULL ? add_list(adding, body, &w, err) : add_call(adding, body, &w, err);
     json_array_end(&w);
-    json_object_end(&w);
     calls_end(&adding->command);
     if (adding->has_idempotency)
         command_add_idempotency(&adding->command, &adding->idempotency);
@@ -179,6 +179,9 @@ static void on_added(struct operation *operation, const struct outcome *outcome)
         operation_refuse(operation, &err);
         return;
     }
+    if (outcome->result.replayed_status == 0)
+        buffer_appendf(&adding->answer, ",\"replaced\":%u", outcome->result.sweep_deleted);
+    buffer_append_char(&adding->answer, '}');
     answer_json(operation->api, operation->token, 202, &adding->answer,
                 outcome->result.replayed_status != 0 ? idempotency_replayed : NULL);
     operation_end(operation);

@@ -81,6 +81,10 @@ static void on_listed(struct operation *operation, enum status status, const str
 {
     struct changing *c = operation->data;
     const char *action = c->action == CALLS_REPEAT ? "call.repeat" : "call.drop";
+    if (c->changed == 0 && c->is_complete) { /* otherwise the number is not known yet */
+        c->details.size--;                   /* the closing brace */
+        buffer_appendf(&c->details, ",\"calls\":%u}", c->listed);
+    }
     if (status)
         operation_refuse(operation, err);
     else if (c->listed == 0)
@@ -126,8 +130,10 @@ static enum status read_selection(const struct http_request *request, struct cha
     json_member_bool(&w, "all", keys == NULL && group == NULL);
     if (group != NULL)
         json_member_string(&w, "group", c->group);
-    if (keys != NULL)
+    if (!status && c->key != NULL) {
         json_member_int(&w, "keys", count);
+        json_member_string(&w, "first_key", c->key->valuestring);
+    }
     json_object_end(&w);
     return status;
 }

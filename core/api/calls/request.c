@@ -2,6 +2,7 @@
 #include "api/calls/calls_internal.h"
 
 #include <ctype.h>
+#include <stdio.h>
 
 #include "api/request/audit_entry.h"
 #include "api/request/query.h"
@@ -64,6 +65,15 @@ enum status calls_parse_body(const struct http_request *request, cJSON **ret, st
     return error_set(err, STATUS_MALFORMED, "the body must be a JSON object");
 }
 
+static enum status refuse_member(const char *name, const char *const *known, struct error *err)
+{
+    const enum status status = body_refuse_field(name, err);
+    int size = snprintf(err->message, sizeof err->message, "unknown field; use %s", *known);
+    while (*++known != NULL) /* they fit */
+        size += snprintf(err->message + size, sizeof err->message - (size_t)size, ", %s", *known);
+    return status;
+}
+
 enum status calls_check_members(const cJSON *object, const char *const *known, struct error *err)
 {
     for (const cJSON *member = object->child; member != NULL; member = member->next) {
@@ -71,7 +81,7 @@ enum status calls_check_members(const cJSON *object, const char *const *known, s
         while (*name != NULL && strcmp(*name, member->string) != 0)
             name++;
         if (*name == NULL)
-            return body_refuse_field(member->string, err);
+            return refuse_member(member->string, known, err);
     }
     return STATUS_OK;
 }

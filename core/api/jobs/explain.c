@@ -180,6 +180,8 @@ static enum status answer_at(struct explaining *e, int64_t at_ms, bool is_slot)
         status = explain_time(e, at_ms, &verdict);
     else
         explain_no_slot(&e->context, at_ms, &verdict);
+    if (status == STATUS_OK && !is_slot && verdict.result == EXPLAIN_NOT_A_SLOT)
+        status = explain_calls(&e->context, &e->runs, &verdict);
     if (status == STATUS_OK && run != NULL)
         say_of_hosts(e, run, &verdict);
     if (status == STATUS_OK) {

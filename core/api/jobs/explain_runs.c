@@ -40,6 +40,8 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
             at = open.previous;
         } else if (status == STATUS_NOT_FOUND) {
             status = state_get_execution(view, &at, &ended, e->err);
+            if (status == STATUS_NOT_FOUND)
+                runs->deleted_ms = id_time_ms(&at);
             if (status != STATUS_OK)
                 return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* retention has deleted the rest */
             run.status = ended.status;
@@ -48,6 +50,7 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
             run.round = id_is_zero(&ended.round) ? at : ended.round;
             at = ended.previous;
         }
+        runs->has_calls = runs->has_calls || run.trigger == TRIGGER_CALL;
         if (status == STATUS_OK)
             status = found_runs_add(runs, &run, e->err);
     }

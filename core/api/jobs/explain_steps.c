@@ -71,7 +71,7 @@ struct finding {
     enum run_status status; /* PENDING: it had no run */
     enum link_on on;
     enum reason reason; /* of its step, if that is SKIPS_REST or MARKED_DONE */
-    bool is_autonomous;
+    bool is_autonomous, is_call;
     struct verdict verdict; /* of the parent, if it had no run */
 };
 
@@ -89,6 +89,9 @@ static enum status take_run(struct explain_context *parent, const struct found_r
     ret->status = (enum run_status)end.status;
     ret->reason = (enum reason)end.reason;
     ret->lead = run_status_terminal(ret->status) ? leads[step_verdict(ret->on, &end)] : LEAD_WAITS;
+    ret->is_call = run->trigger == TRIGGER_CALL;
+    if (ret->is_call)
+        ret->lead = LEAD_NOT_PLANNED;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
@@ -187,6 +190,8 @@ static void say_lead(const struct explain_context *e, const struct finding *f, s
         verdict_say(verdict,
                     f->lead == LEAD_WAITS ? "The job waits for its parent %s." : "The job runs after its parent %s.",
                     f->job);
+    else if (f->is_call)
+        verdict_say(verdict, "The run of its parent %s was a call, and calls start no dependents.", f->job);
     else if (f->reason == REASON_SKIPS_REST)
         verdict_say(verdict, "Its parent %s ended with one of its skip_exit_codes, so nothing follows.", f->job);
     else if (f->status != RUN_PENDING)

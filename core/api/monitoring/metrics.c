@@ -10,6 +10,7 @@
 #include "api/monitoring/host_metrics.h"
 #include "api/monitoring/monitoring_internal.h"
 #include "scheduler/calls.h"
+#include "state/calls/overdue.h"
 
 static void gauge(struct buffer *out, const char *name, const char *help, double value)
 {
@@ -115,6 +116,20 @@ static void cluster_metrics(const struct api *api, struct buffer *out)
           status.disk);
 }
 
+/* -1: the store cannot be read. */
+static double calls_overdue_seconds(const struct api *api)
+{
+    const int64_t now_ms = cluster_wall_ms(api->config.cluster);
+    int64_t at_ms = now_ms;
+    struct state_view view;
+    struct error ignored;
+    if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
+        return -1;
+    const enum status status = state_oldest_call(&view, &at_ms, &ignored);
+    state_view_end(&view);
+    return status ? -1 : (double)(now_ms - at_ms) / 1000;
+}
+
 static void scheduler_metrics(const struct api *api, struct buffer *out)
 {
     struct scheduler_stats stats;
@@ -129,6 +144,8 @@ static void scheduler_metrics(const struct api *api, struct buffer *out)
     gauge(out, "chronos_runs_backoff", "Runs that wait for their next attempt.", stats.backoff);
     const struct call_counts calls = scheduler_all_calls(api->config.scheduler);
     gauge(out, "chronos_calls_waiting", "Calls that have not started.", (double)calls.of[CALL_WAITING]);
+    gauge(out, "chronos_calls_overdue_seconds", "How long the oldest waiting call has been due.",
+          calls.of[CALL_WAITING] > 0 ? calls_overdue_seconds(api) : 0);
     gauge(out, "chronos_calls_running", "Calls that have an open run.", (double)calls.of[CALL_RUNNING]);
     gauge(out, "chronos_calls_failed", "Failed calls that nobody has repeated or dropped.",
           (double)calls.of[CALL_FAILED]);

@@ -419,6 +419,7 @@ routes:
       until: time - scheduled_time before it
       reason: Reason
       round: ExecutionId - the round of a run
+      call: text - key of a call
       node: text - name or node_id of the member that had the newest attempt
       tag.KEY: map 0..8 of text - value of a current tag of the job; all must match
       overview: boolean - true adds typical_ms; not for CSV
@@ -464,6 +465,7 @@ routes:
       until: time - scheduled_time before it
       reason: Reason
       round: ExecutionId - the round of a run
+      call: text - key of a call
       node: text - name or node_id of the member that had the newest attempt
       tag.KEY: map 0..8 of text - value of a current tag of the job; all must match
       overview: boolean - true adds typical_ms; not for CSV
@@ -878,6 +880,7 @@ routes:
       until: time - scheduled_time before it
       reason: Reason
       round: ExecutionId - the round of a run
+      call: text - key of a call
       node: text - name or node_id of the member that had the newest attempt
       tag.KEY: map 0..8 of text - not used
       overview: boolean - true adds typical_ms; not for CSV
@@ -1351,6 +1354,7 @@ types:
     calls: list 1..CALLS_PER_REQUEST_MAX of NewCall
   AddedCalls:
     keys: list of text
+    replaced?: integer - calls that took the place of one with their key; absent with Idempotency-Replayed
   Call:
     key: text
     group: text or null

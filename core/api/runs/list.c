@@ -52,7 +52,7 @@ struct run_facts {
     enum run_trigger trigger;
     uint64_t serial;
     int64_t scheduled_ms;
-    struct bytes reason, node; /* size 0: none */
+    struct bytes reason, node, call; /* size 0: none */
     const struct id *round;
 };
 
@@ -67,6 +67,7 @@ struct run_list_query {
     enum run_status status;
     char trigger[32];
     char reason[32], node[NODE_TEXT_SIZE]; /* "": any */
+    char call[CALL_KEY_MAX + 1];           /* key; "": any */
     struct id round;                       /* zero: any */
     int64_t since_ms, until_ms;            /* bounds of scheduled_time; 0: none */
     struct buffer tags;                    /* texts "key=value" that the job must have */
@@ -132,7 +133,8 @@ static bool wants(struct run_list_query *query, const struct run_facts *run)
         return false;
     if (query->until_ms != 0 && run->scheduled_ms >= query->until_ms)
         return false;
-    return is_text(run->reason, query->reason) && is_text(run->node, query->node) && wants_job(query, run->serial);
+    return is_text(run->reason, query->reason) && is_text(run->node, query->node) && is_text(run->call, query->call) &&
+           wants_job(query, run->serial);
 }
 
 static enum status add_typical(struct run_list_query *query, uint64_t serial, struct error *err)
@@ -177,6 +179,7 @@ static enum status list_open(struct run_list_query *query, const struct open_run
                                     .scheduled_ms = open->scheduled_ms,
                                     .reason = bytes_of(reason_name(open->reason)),
                                     .node = bytes_of(open->node),
+                                    .call = bytes_of(open->extras.call.size > 0 ? open->extras.call.data : ""),
                                     .round = run_round(open)};
     if (!wants(query, &facts))
         return STATUS_OK;
@@ -205,6 +208,8 @@ static enum status list_finished(struct run_list_query *query, const struct id *
         facts.reason = run_member(row->json, "reason");
     if (query->node[0] != '\0')
         facts.node = run_member(row->json, "node_id");
+    if (query->call[0] != '\0' && row->trigger == TRIGGER_CALL)
+        facts.call = run_member(row->json, RUN_MEMBER_CALL_KEY);
     return wants(query, &facts) ? list_run(query, row->serial, row->json, err) : STATUS_OK;
 }
 
@@ -601,13 +606,15 @@ static enum status parse_more(const struct http_request *request, struct run_lis
                          "query parameter reason is one that runs have, such as overlap or user");
     if (http_query_get(request, "node", query->node, sizeof query->node, &parsed) && parsed != STATUS_OK)
         return error_set(err, STATUS_MALFORMED, "query parameter node: bad percent-encoding, or too long");
-    return parse_tags(request, query, err);
+    parsed = query_text(request, "call", query->call, sizeof query->call, err);
+    return parsed != STATUS_OK ? parsed : parse_tags(request, query, err);
 }
 
 static enum status parse_filters(const struct http_request *request, struct run_list_query *query, struct error *err)
 {
-    static const char *const known[] = {"limit",  "cursor", "status", "job",        "since",    "until", "trigger",
-                                        "reason", "node",   "tag.",   "consistent", "overview", "round", NULL};
+    static const char *const known[] = {"limit",      "cursor",   "status", "job",  "since",
+                                        "until",      "trigger",  "reason", "node", "tag.",
+                                        "consistent", "overview", "round",  "call", NULL};
     char text[ID_TEXT_SIZE];
     enum status status = query_check(request, known, err), parsed = STATUS_OK;
     if (status != STATUS_OK)
@@ -628,7 +635,7 @@ static enum status parse_filters(const struct http_request *request, struct run_
     if (query->has_trigger && (parsed != STATUS_OK || !is_trigger(query->trigger)))
         return error_set(err, STATUS_MALFORMED,
                          "query parameter trigger is one of schedule, manual, catchup, backfill, replay, dependency, "
-                         "notification");
+                         "notification, call");
     if (http_query_get(request, "job", query->job_text, sizeof query->job_text, &parsed))
         query->by_job = true;
     if (parsed != STATUS_OK)

@@ -12,6 +12,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/host/copies.h"
 #include "ctl/terminal/show.h"
 
 enum { SHOWN_DEFAULT = 50, BATCH_BYTES = 48 * 1024, BODY_MAX = 1 << 20 };
@@ -104,8 +105,11 @@ static int add_one(struct invocation *invocation, const struct buffer *path, str
     const char *key = cJSON_GetStringValue(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "keys"), 0));
     if (code == EXIT_CODE_OK && wants_document(invocation))
         code = invocation_show(invocation, answer);
+    else if (key != NULL && invocation->format == FORMAT_NAME)
+        buffer_appendf(&invocation->out, "%s\n", key);
     else if (key != NULL)
-        buffer_appendf(&invocation->out, invocation->format == FORMAT_NAME ? "%s\n" : "call %s added\n", key);
+        buffer_appendf(&invocation->out, "call %s %s\n", key,
+                       member_int(answer, "replaced", 0) > 0 ? "replaced" : "added");
     cJSON_Delete(answer);
     return code;
 }
@@ -113,18 +117,46 @@ static int add_one(struct invocation *invocation, const struct buffer *path, str
 struct batches {
     const struct buffer *path;
     struct buffer *body;
-    int64_t line, added, count; /* `count`: calls in `body` */
+    int64_t line, added, replaced, count; /* `count`: calls in `body` */
+    int64_t lines[CALLS_PER_REQUEST_MAX]; /* of these */
 };
+
+/* Names the line of the call that the server has refused, or else the first one of the request. */
+static int report_batch(struct invocation *invocation, const struct batches *b, const struct response *response)
+{
+    static const char front[] = "/calls/";
+    char prefix[96];
+    cJSON *problem = cJSON_ParseWithLength(response->body.data, response->body.size);
+    const char *field =
+        member_string(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(problem, "errors"), 0), "field");
+    const int64_t index =
+        field != NULL && strncmp(field, front, strlen(front)) == 0 ? strtoll(field + strlen(front), NULL, 10) : -1;
+    const bool is_known = index >= 0 && index < b->count;
+    cJSON_Delete(problem);
+    (void)snprintf(prefix, sizeof prefix, "%sline %" PRId64 " (%" PRId64 " calls were added)", is_known ? "" : "from ",
+                   b->lines[is_known ? index : 0], b->added);
+    return problem_report(&invocation->arguments, prefix, client_server(invocation->client), response);
+}
 
 static int send_batch(struct invocation *invocation, struct batches *b)
 {
     char prefix[96];
     cJSON *answer = NULL;
+    struct response response;
+    struct error err;
     if (b->count == 0)
         return EXIT_CODE_OK;
     buffer_append_string(b->body, "]}");
     (void)snprintf(prefix, sizeof prefix, "after %" PRId64 " calls that were added", b->added);
-    const int code = post(invocation, b->added > 0 ? prefix : NULL, b->path, b->body, &answer);
+    if (b->body->failed)
+        return refuse("line %" PRId64 " is too large; %" PRId64 " calls were added", b->line, b->added);
+    const struct request request = {.method = "POST", .path = b->path->data, .body = b->body->data};
+    if (client_call(invocation->client, &request, &response, &err) != STATUS_OK)
+        return complain_error(b->added > 0 ? prefix : NULL, &err);
+    const int code = response.status / 100 == 2 ? rest_parse(invocation, prefix, &response, &answer)
+                                                : report_batch(invocation, b, &response);
+    response_deinit(&response);
+    b->replaced += member_int(answer, "replaced", 0);
     cJSON_Delete(answer);
     buffer_clear(b->body);
     b->added += b->count;
@@ -141,6 +173,7 @@ static int add_line(struct invocation *invocation, struct batches *b, const char
         return EXIT_CODE_OK;
     if (json_parse(line, size, &call, &err) != STATUS_OK)
         return refuse("line %" PRId64 " is no JSON (%s); %" PRId64 " calls were added", b->line, err.message, b->added);
+    b->lines[b->count] = b->line;
     buffer_append_string(b->body, b->count++ == 0 ? "{\"calls\":[" : ",");
     json_print(b->body, call);
     cJSON_Delete(call);
@@ -176,6 +209,8 @@ static int add_file(struct invocation *invocation, const char *name, struct batc
         buffer_appendf(&invocation->out,
                        wants_document(invocation) ? "{\"count\": %" PRId64 "}\n" : "calls added: %" PRId64 "\n",
                        b->added);
+    if (code == EXIT_CODE_OK && b->replaced > 0)
+        complain(NULL, "%" PRId64 " of them replaced a call with the same key", b->replaced);
     return code;
 }
 
@@ -231,6 +266,22 @@ static int show_calls(struct invocation *invocation, const cJSON *answer, const 
     return invocation_table(invocation, &table);
 }
 
+/* The list has only the waiting calls. */
+static void hint_at_others(struct invocation *invocation)
+{
+    static const char *const others[] = {"running", "failed"};
+    char reference[REFERENCE_SIZE];
+    if (resolve_job(invocation, invocation->arguments.operands[0], reference) != EXIT_CODE_OK)
+        return;
+    cJSON *job = copies_peek_at_job(invocation, reference);
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        const int64_t count = member_int(cJSON_GetObjectItemCaseSensitive(job, "call_counts"), others[i], 0);
+        if (count > 0)
+            complain(NULL, "%s calls of the job: %" PRId64 "; list them with --status %s", others[i], count, others[i]);
+    }
+    cJSON_Delete(job);
+}
+
 static int run_call_list(struct invocation *invocation)
 {
     static const char *const filters[] = {"status", "group"};
@@ -245,6 +296,8 @@ static int run_call_list(struct invocation *invocation)
         code = rest_list(invocation, path.data, "calls", arguments_number(arguments, "limit", SHOWN_DEFAULT), &answer);
     if (code == EXIT_CODE_OK)
         code = show_calls(invocation, answer, cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "calls"), 0));
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE && !arguments_has(arguments, "status"))
+        hint_at_others(invocation);
     cJSON_Delete(answer);
     buffer_deinit(&path);
     return code;
@@ -266,6 +319,21 @@ static int run_call_get(struct invocation *invocation)
 
 /* --- delete, repeat, drop --- */
 
+static void warn_if_running(struct invocation *invocation, const char *path)
+{
+    struct response response;
+    struct error ignored; /* the deletion has succeeded */
+    if (client_call(invocation->client, &(struct request){.method = "GET", .path = path}, &response, &ignored) !=
+        STATUS_OK)
+        return;
+    cJSON *call = cJSON_ParseWithLength(response.body.data, response.body.size);
+    const char *run = member_string(call, "execution_id");
+    if (run != NULL && member_is(call, "status", "running"))
+        complain(NULL, "another call with this key has started; to end it: chronosctl run cancel %s", run);
+    cJSON_Delete(call);
+    response_deinit(&response);
+}
+
 static int run_call_delete(struct invocation *invocation)
 {
     const char *key = invocation->arguments.operands[1];
@@ -274,6 +342,8 @@ static int run_call_delete(struct invocation *invocation)
     int code = calls_path(invocation, key, &path);
     if (code == EXIT_CODE_OK)
         code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
+    if (code == EXIT_CODE_OK)
+        warn_if_running(invocation, path.data);
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
@@ -317,6 +387,15 @@ static int run_call_settle(struct invocation *invocation)
     else if (code == EXIT_CODE_OK)
         buffer_appendf(&invocation->out, "failed calls %s: %" PRId64 "\n", drops ? "dropped" : "repeated",
                        member_int(answer, "count", 0));
+    const int64_t keys = (int64_t)arguments->operand_count - 1,
+                  named = keys > 0 ? keys : arguments_has(arguments, "group");
+    if (code == EXIT_CODE_OK && member_int(answer, "count", 0) < named) {
+        complain(NULL, "%s no failed call",
+                 keys > 1   ? "some of these keys have"
+                 : keys > 0 ? "this key has"
+                            : "this group has");
+        code = EXIT_CODE_NOT_FOUND;
+    }
     cJSON_Delete(answer);
     buffer_deinit(&path);
     buffer_deinit(&body);

@@ -108,7 +108,7 @@ int append_time_filter(struct invocation *invocation, const char *flag, struct b
 
 static int list_path(struct invocation *invocation, struct buffer *path)
 {
-    static const char *const same[] = {"status", "trigger", "reason", "node", "round"};
+    static const char *const same[] = {"status", "trigger", "reason", "node", "round", "call"};
     const struct arguments *arguments = &invocation->arguments;
     char job[REFERENCE_SIZE];
     int64_t since_ms = INT64_MIN, until_ms = INT64_MAX;
@@ -200,7 +200,11 @@ static void add_execution_row(struct invocation *invocation, struct table *table
     table_cell(table, CELL_PLAIN, member_string(execution, "id"));
     table_cell(table, CELL_PLAIN, member_string(execution, "job_name"));
     time_cell(invocation, table, execution, "scheduled_time");
-    table_cell(table, CELL_PLAIN, member_string(execution, "trigger"));
+    const char *key = member_string(cJSON_GetObjectItemCaseSensitive(execution, "call"), "key");
+    if (key != NULL && member_is(execution, "trigger", "call"))
+        table_cellf(table, CELL_PLAIN, "call %s", key);
+    else
+        table_cell(table, CELL_PLAIN, member_string(execution, "trigger"));
     table_cell(table, show_status_style(status), status);
     add_elapsed_cell(invocation, table, execution);
     if (wide) {
@@ -474,6 +478,7 @@ static const struct flag execution_list_flags[] = {
     {"node", 0, FLAG_TEXT, "NODE", "only runs on this node"},
     {"tag", 0, FLAG_LIST, "KEY=VALUE", "only runs of jobs with this tag; repeatable, all must match"},
     {"round", 0, FLAG_TEXT, "ID", "only runs of this round: the `round` of a run"},
+    {"call", 0, FLAG_TEXT, "KEY", "only runs of calls with this key"},
     {"trigger", 0, FLAG_TEXT, "KIND", "what started the run: schedule, manual, catchup, dependency, backfill, ..."},
     {"since", 0, FLAG_TEXT, "TIME", "due at this time or later: yesterday, \"monday 06:00\", or 2h for two hours ago"},
     {"until", 0, FLAG_TEXT, "TIME", "due before this time"},

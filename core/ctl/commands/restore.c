@@ -10,6 +10,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "state/calls/calls.h"
 #include "state/snapshot/snapshot.h"
 
 enum { LINE_MAX = 64 * 1024, DIGEST_TEXT_SIZE = 2 * SNAPSHOT_DIGEST_SIZE + 1 };
@@ -17,6 +18,7 @@ enum { LINE_MAX = 64 * 1024, DIGEST_TEXT_SIZE = 2 * SNAPSHOT_DIGEST_SIZE + 1 };
 struct content {
     cJSON *jobs, *notifiers;                 /* names */
     uint32_t resources[RESOURCE_KIND_COUNT]; /* of feature level 2 */
+    int64_t calls[CALL_STATUS_COUNT];
     bool has_failed;
 };
 
@@ -43,7 +45,11 @@ static void on_row(void *arg, enum state_table table, struct bytes key, struct b
     struct content *content = arg;
     enum resource_kind kind;
     char name[JOB_NAME_TEXT_SIZE];
-    (void)row;
+    struct call_counts counts;
+    struct error ignored; /* the reader has checked the rows */
+    if (table == STATE_CALLS && is_call_counts_key(key) && call_counts_decode(row, &counts, &ignored) == STATUS_OK)
+        for (int i = 0; i < CALL_STATUS_COUNT; i++)
+            content->calls[i] += counts.of[i];
     if (table == STATE_NAMES)
         add_name(content, key);
     else if (table == STATE_RESOURCES && resource_key_read(key, &kind, name))
@@ -80,7 +86,9 @@ static cJSON *describe(const char *path, const struct snapshot_info *info, const
                 cJSON_AddStringToObject(answer, "cluster_id", cluster) != NULL &&
                 cJSON_AddNumberToObject(answer, "index", (double)info->last.index) != NULL &&
                 cJSON_AddNumberToObject(answer, "ended_runs", (double)summary->table_rows[STATE_EXECUTIONS]) != NULL &&
-                cJSON_AddNumberToObject(answer, "open_runs", (double)summary->table_rows[STATE_OPEN]) != NULL;
+                cJSON_AddNumberToObject(answer, "open_runs", (double)summary->table_rows[STATE_OPEN]) != NULL &&
+                cJSON_AddNumberToObject(answer, "waiting_calls", (double)content->calls[CALL_WAITING]) != NULL &&
+                cJSON_AddNumberToObject(answer, "failed_calls", (double)content->calls[CALL_FAILED]) != NULL;
     for (int kind = 0; kind < RESOURCE_KIND_COUNT && done; kind++) {
         if (kind == RESOURCE_NOTIFIER)
             continue; /* they are jobs */
@@ -131,6 +139,11 @@ static void show_text(struct invocation *invocation, const cJSON *answer)
     buffer_appendf(&line, "%" PRId64 " ended, %" PRId64 " running", member_int(answer, "ended_runs", 0),
                    member_int(answer, "open_runs", 0));
     append_line(invocation, "runs", &line);
+    buffer_clear(&line);
+    const int64_t waiting = member_int(answer, "waiting_calls", 0), failed = member_int(answer, "failed_calls", 0);
+    buffer_appendf(&line, "%" PRId64 " waiting, %" PRId64 " failed", waiting, failed);
+    if (waiting + failed > 0)
+        append_line(invocation, "calls", &line);
     buffer_clear(&line);
     buffer_appendf(&line, "notifiers %d", cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(answer, "notifiers")));
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)

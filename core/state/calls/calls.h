@@ -33,6 +33,7 @@ struct call_counts {
     int64_t held_ms; /* no group has its turn before this time, because a run was skipped */
     int64_t tickets, turns;
 };
+bool is_call_counts_key(struct bytes key); /* of the table `calls` */
 must_use enum status call_counts_decode(struct bytes row, struct call_counts *ret, struct error *err);
 
 /* Why a job cannot run calls, as the name of its field; NULL: it can. Calls that it has already wait. */
@@ -45,7 +46,8 @@ void call_write_of_run(struct json_writer *w, const struct run_extras *extras);
 
 enum calls_action {
     /* Adds all calls or none. Each replaces the call with its key that waits for its first run. A time in the past
-     * means now. Apply gives the ids. TOO_MANY: CALLS_PER_JOB_MAX. */
+     * means now. Apply gives the ids. `sweep_deleted` of the result counts the replaced calls. TOO_MANY:
+     * CALLS_PER_JOB_MAX. */
     CALLS_PUT = 1,
     /* Deletes waiting and failed calls with the key, at most CALLS_PER_REQUEST_MAX. STALE: there is none. */
     CALLS_DELETE,

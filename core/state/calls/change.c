@@ -25,6 +25,7 @@ static enum status put_call(struct call_queue *q, struct call *call)
     enum status status = queue_remove(q, &key, &old);
     if (status && status != STATUS_NOT_FOUND)
         return status;
+    q->a->result->sweep_deleted += status == STATUS_OK;
     call->id = new_id(q->a);
     call->at_ms = due_at(q->a, call->at_ms);
     return queue_add(q, call);

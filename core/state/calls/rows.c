@@ -98,6 +98,11 @@ void call_counts_encode(const struct call_counts *counts, struct buffer *out)
     put_fields_row(out, counts, counts_fields, COUNT(counts_fields));
 }
 
+bool is_call_counts_key(struct bytes key)
+{
+    return key.size > 0 && *(const uint8_t *)key.data == CALLS_COUNTS;
+}
+
 enum status call_counts_decode(struct bytes row, struct call_counts *ret, struct error *err)
 {
     *ret = (struct call_counts){.next_ms = 0};

@@ -134,8 +134,8 @@ static void write_cause(struct json_writer *w, const struct run_extras *extras)
         }
         json_array_end(w);
     }
-    values_write(w, "params", extras->params);
     call_write_of_run(w, extras);
+    values_write(w, "params", extras->params);
     if (extras->context.size > 0) {
         json_key(w, "context");
         json_raw(w, extras->context.data, extras->context.size);

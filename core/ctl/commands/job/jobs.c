@@ -318,7 +318,8 @@ void append_open_runs(const cJSON *counts, struct buffer *out)
     if (member_is(counts, "reason", "waiting") && some >= waiting)
         buffer_append_string(out, " for earlier runs");
     else if (reason != NULL && some < waiting)
-        buffer_appendf(out, " (%" PRId64 " for %s)", some, reason);
+        buffer_appendf(out, " (%" PRId64 " for %s)", some,
+                       member_is(counts, "reason", "waiting") ? "earlier runs" : reason);
     else if (reason != NULL)
         buffer_appendf(out, " (%s)", reason);
 }
@@ -514,11 +515,16 @@ static int delete_job(struct invocation *invocation, const char *text)
     const bool keeps_line = arguments_switch(&invocation->arguments, "keep-cron-line", false);
     if (keeps_line)
         query_append(&path, "keep_cron_line", "true");
-    cJSON *job = keeps_line ? NULL : copies_peek_at_job(invocation, reference);
+    cJSON *job = copies_peek_at_job(invocation, reference);
+    const cJSON *calls = cJSON_GetObjectItemCaseSensitive(job, "call_counts");
+    const int64_t waiting = member_int(calls, "waiting", 0), failed = member_int(calls, "failed", 0);
     code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
     buffer_deinit(&path);
-    if (code == EXIT_CODE_OK)
+    if (code == EXIT_CODE_OK && !keeps_line)
         copies_warn_of_lines(job, true);
+    if (code == EXIT_CODE_OK && waiting + failed > 0)
+        complain(NULL, "the calls of job \"%s\" are deleted with it: %" PRId64 " waiting, %" PRId64 " failed",
+                 reference, waiting, failed);
     cJSON_Delete(job);
     if (code != EXIT_CODE_OK)
         return code;

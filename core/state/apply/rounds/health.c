@@ -450,7 +450,11 @@ enum status health_count_calls(struct apply *a, uint64_t serial, const struct jo
     status = save_health(a, serial, &health);
     if (!status && failure != NULL && failed == 1)
         return report(a, serial, failure, EVENT_FAILED, 1);
-    return status || !recovers ? status : report_recovery(a, serial);
+    const struct job_result none = {.end.status = RUN_SUCCESS,
+                                    .scheduled_ms = a->wall_ms,
+                                    .error = "its failed calls were dropped, or wait for another run",
+                                    .nodes = ""};
+    return status || !recovers ? status : report(a, serial, &none, EVENT_RECOVERED, 1);
 }
 
 /* --- other troubles --- */

@@ -25,11 +25,11 @@ function Add({job, now, onClose}) {
   const send = async () => {
     const at = readTime(draft.when, now, true);
     const time = at ? {at: new Date(at).toISOString()} : {delay: draft.when.trim() || "0s"};
-    const {keys} = await call("POST", `jobs/${job.id}/calls`, {...(draft.key && {key: draft.key}), ...time, ...(draft.group && {group: draft.group}), ...values.body}).catch((error) => {
+    const {keys, replaced} = await call("POST", `jobs/${job.id}/calls`, {...(draft.key && {key: draft.key}), ...time, ...(draft.group && {group: draft.group}), ...values.body}).catch((error) => {
       setProblem(error);
       throw error;
     });
-    say(`The call ${keys[0]} is saved.`);
+    say(`The call ${keys[0]} is saved${replaced ? ", in the place of the one with this key" : ""}.`);
   };
   return h(Ask, {title: `Call ${job.name}`, action: "Add it", isReady: values.isReady, onConfirm: send, onClose},
     field("key", "Its key", "The key of a waiting call changes that call. Empty: it gets a new one."),
