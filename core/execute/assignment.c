@@ -28,7 +28,7 @@ void run_assignment_encode(const struct run_assignment *a, struct buffer *out)
     put_u8(out, (uint8_t)((a->is_on_all ? FLAG_ON_ALL : 0) | (a->outlives_lease ? FLAG_OUTLIVES_LEASE : 0)));
     put_i64(out, a->scheduled_ms);
     put_u64(out, a->fencing_number);
-    if (a->trigger == TRIGGER_CALL)
+    if (a->trigger == TRIGGER_CALL || a->trigger == TRIGGER_REPLAY)
         buffer_append(out, a->call_id.bytes, sizeof a->call_id.bytes);
     put_i64(out, a->timeout_ms);
     put_i64(out, a->grace_ms);
@@ -86,7 +86,7 @@ enum status run_assignment_decode(struct bytes encoded, struct run_assignment *r
     a.outlives_lease = (flags & FLAG_OUTLIVES_LEASE) != 0;
     a.scheduled_ms = take_i64(&r);
     a.fencing_number = take_u64(&r);
-    if (a.trigger == TRIGGER_CALL)
+    if (a.trigger == TRIGGER_CALL || a.trigger == TRIGGER_REPLAY)
         take_raw(&r, a.call_id.bytes, sizeof a.call_id.bytes);
     a.timeout_ms = take_i64(&r);
     a.grace_ms = take_i64(&r);

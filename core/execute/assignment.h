@@ -19,7 +19,7 @@ struct run_assignment {
     enum run_trigger trigger;
     int64_t scheduled_ms;
     uint64_t fencing_number; /* 0: the run holds no lock */
-    struct id call_id;       /* with TRIGGER_CALL */
+    struct id call_id;       /* of a call, and of a replay of its run; otherwise zero */
     bool is_on_all;          /* each host has this run, so the idempotency key has the name of the host */
     bool outlives_lease;     /* on_lease_loss: continue */
     char job_name[JOB_NAME_TEXT_SIZE];

@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "execute/progress.h"
 #include "execute/run_values.h"
+#include "state/calls/calls.h"
 
 /* A token has a generation, which always increases, and the index in the table, so it never repeats. */
 enum { SLOT_BITS = 20, FIRST_CAPACITY = 64, NS_PER_MS = 1000000 };
@@ -128,6 +129,7 @@ static struct attempt *copy_run(const struct open_run *run)
     attempt->pinned = run->pinned;
     attempt->fencing_number = (uint64_t)run->extras.fencing_number;
     attempt->call_id = run->extras.call_id;
+    call_group_of_run(&run->extras, attempt->call_group);
     attempt->scheduled_ms = run->scheduled_ms;
     memcpy(attempt->job_name, run->job_name, sizeof attempt->job_name);
     if (copy_text(run->overrides, &attempt->overrides, &attempt->overrides_size) &&

@@ -40,7 +40,8 @@ struct attempt {
     bool shares_id; /* on a host: other hosts have the same run */
     int64_t scheduled_ms;
     uint64_t fencing_number; /* 0: it holds no lock */
-    struct id call_id;       /* with TRIGGER_CALL */
+    struct id call_id;       /* of a call, and of a replay of its run; otherwise zero */
+    char call_group[CALL_GROUP_MAX + 1];
     char job_name[JOB_NAME_TEXT_SIZE];
     char team[JOB_NAME_TEXT_SIZE]; /* "": none */
     char *overrides;               /* JSON text; NULL: none */

@@ -229,6 +229,10 @@ enum status run_params(const struct plugin_component *component, struct attempt 
 static void write_idempotency_key(struct run_environment *env, const struct attempt *attempt, const char *node_id)
 {
     char slot[TIME_TEXT_SIZE];
+    if (!id_is_zero(&attempt->call_id)) {
+        id_format(CALL_ID_PREFIX, &attempt->call_id, env->idempotency_key);
+        return;
+    }
     switch (attempt->trigger) {
     case TRIGGER_SCHEDULE:
     case TRIGGER_CATCHUP:
@@ -236,9 +240,6 @@ static void write_idempotency_key(struct run_environment *env, const struct atte
         time_format(attempt->scheduled_ms, slot);
         (void)snprintf(env->idempotency_key, sizeof env->idempotency_key, "%s:%s%s%s", env->job_id, slot,
                        attempt->pinned ? ":" : "", attempt->pinned ? node_id : "");
-        return;
-    case TRIGGER_CALL:
-        id_format(CALL_ID_PREFIX, &attempt->call_id, env->idempotency_key);
         return;
     default:
         (void)snprintf(env->idempotency_key, sizeof env->idempotency_key, "%s%s%s", env->execution_id,
@@ -279,5 +280,6 @@ void run_environment_fill(struct run_environment *ret, const struct attempt *att
         .fencing_number = attempt->fencing_number,
         .inserted = params->inserted,
         .n_inserted = params->inserted_count,
+        .group = attempt->call_group,
     };
 }

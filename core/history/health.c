@@ -210,6 +210,10 @@ static void judge_failure(struct judging *j)
     memcpy(j->health->nodes, row->failed.nodes, sizeof j->health->nodes);
     j->health->count = j->marks.failures > 0 ? j->marks.failures : 1;
     if (!j->health->is_quarantined && j->marks.failures == 0 && row->failed_calls > 0) {
+        struct execution_row run;
+        struct error ignored; /* a call outlives its run */
+        if (state_get_execution(j->view, &row->failed.execution, &run, &ignored) != STATUS_OK)
+            j->health->execution = (struct id){{0}};
         j->health->count = row->failed_calls;
         say(j->health, "failed calls: %" PRId64 "; repeat or drop them%s%s", row->failed_calls,
             row->failed.error[0] != '\0' ? ". The newest: " : "", row->failed.error);

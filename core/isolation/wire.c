@@ -250,7 +250,7 @@ bool wire_take_params(struct reader *body, struct plugin_params *ret)
 }
 
 /* A new member of the struct needs a place in the message, and a new WIRE_VERSION. */
-static_assert(sizeof(struct chronos_run) == offsetof(struct chronos_run, n_inserted) + sizeof(uint64_t),
+static_assert(sizeof(struct chronos_run) == offsetof(struct chronos_run, group) + sizeof(const char *),
               "wire_put_run and wire_take_run do not know the last members of chronos_run");
 
 void wire_put_run(struct buffer *out, const struct chronos_run *run)
@@ -265,6 +265,7 @@ void wire_put_run(struct buffer *out, const struct chronos_run *run)
     put_u64(out, run->fencing_number);
     put_u64(out, run->places);
     wire_put_text(out, run->team);
+    wire_put_text(out, run->group);
     const char *const texts[] = {run->job_id,  run->job_name,    run->execution_id,   run->node_id,
                                  run->trigger, run->traceparent, run->idempotency_key};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
@@ -306,6 +307,7 @@ static void take_head(struct reader *body, struct chronos_run *run)
     run->fencing_number = take_u64(body);
     run->places = take_u64(body);
     run->team = wire_take_text(body);
+    run->group = wire_take_text(body);
     const char **const texts[] = {&run->job_id,  &run->job_name,    &run->execution_id,   &run->node_id,
                                   &run->trigger, &run->traceparent, &run->idempotency_key};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)

@@ -193,6 +193,22 @@ static enum status encode(const struct run_values *values, enum status used, str
     return used == STATUS_OK && out->failed == STATUS_OK ? STATUS_OK : no_memory(err);
 }
 
+/* A call has only values that its job declared. Without this check, it would run with the default of a renamed
+ * parameter. */
+static enum status check_declared(const struct params *params, struct bytes values, struct error *err)
+{
+    for (struct value value = {.name = NULL}; values_next(values, &value);) {
+        const char *name = NULL;
+        for (uint32_t i = 0;
+             params != NULL && (name = params_name(params, i)) != NULL && value_names_compare(name, value.name) != 0;)
+            i++;
+        if (name == NULL)
+            return error_set(err, STATUS_INVALID,
+                             "the call has a value for parameter \"%s\", which the job does not declare", value.name);
+    }
+    return STATUS_OK;
+}
+
 enum status values_take(const struct state *state, const struct job *job, const struct open_run *run,
                         struct buffer *out, struct error *err)
 {
@@ -201,11 +217,12 @@ enum status values_take(const struct state *state, const struct job *job, const 
     struct run_values values = {.params = run->extras.params,
                                 .declared = buffer_bytes(&job->outputs),
                                 .skip_exit_codes = buffer_bytes(&job->skip_exit_codes)};
-    enum status status = STATUS_OK;
+    enum status status = run->trigger == TRIGGER_CALL ? check_declared(job->params, values.params, err) : STATUS_OK;
     buffer_init(out, RUN_VALUES_MAX);
     buffer_init(&t.used, RUN_VALUES_MAX);
     buffer_init(&accepted, RUN_VALUES_MAX);
-    if (job->params != NULL && (status = params_accept(job->params, values.params, &accepted, err)) == STATUS_OK)
+    if (status == STATUS_OK && job->params != NULL &&
+        (status = params_accept(job->params, values.params, &accepted, err)) == STATUS_OK)
         values.params = buffer_bytes(&accepted);
     if (status == STATUS_OK && (job->has_references || value_reference_is_in(run->overrides)))
         status = follow_references(state, job, &t, &values);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "scheduler/scheduler_internal.h"
+#include "state/rows/members.h"
 
 enum {
     OFFERED_MIN = 8,
@@ -152,6 +153,22 @@ static int64_t room_of(const struct called_job *called, const struct job *job)
     return room <= 0 && called->version != job->version ? 1 : room; /* an edit may have raised the limit */
 }
 
+/* How many more runs of the job could hold its locks at once. Further calls stay in their groups, where they take turns
+ * and can be moved. A run that waits for a retry needs no lock. */
+static int64_t room_in_locks(struct scheduler *s, const struct job *job)
+{
+    int64_t room = INT64_MAX;
+    if (!job_needs_locks(job))
+        return room;
+    for (const char *name = NULL; (name = texts_next(job->rules->given.locks, name)) != NULL;) {
+        const struct lock *lock = must_have(lock_find(s, name));
+        room = lock->capacity < room ? lock->capacity : room;
+    }
+    for (const struct run *run = job->runs; run != NULL && room > 0; run = run->job_next)
+        room -= run->phase != PHASE_BACKOFF && run->phase != PHASE_WAITING;
+    return room;
+}
+
 static void offer_runs(struct scheduler *s, struct flight *flight, struct job *job, int64_t count,
                        struct calls_take *take)
 {
@@ -182,6 +199,8 @@ static bool propose(struct scheduler *s, struct called_job *called, struct job *
     must_be(flight_add(flight, (union flight_item){.serial = called->serial}) ? STATUS_OK : STATUS_NO_MEMORY);
     if (job != NULL) {
         take.job_version = called->version = job->version;
+        const int64_t in_locks = room_in_locks(s, job);
+        room = in_locks < room ? in_locks : room;
         offer_runs(s, flight, job, room < most ? room : most, &take);
     }
     nodes_encode(s, take.nodes);
@@ -204,7 +223,7 @@ void calls_propose(struct scheduler *s, int64_t now_ms)
             look_at(s, called, 0);
         else if (job != NULL && called->counts.next_ms > now_ms)
             follow(s, called);
-        else if (job != NULL && (count_unplaced(s, job->serial) >= UNPLACED_MAX ||
+        else if (job != NULL && (count_unplaced(s, job->serial) >= UNPLACED_MAX || room_in_locks(s, job) <= 0 ||
                                  (s->pauses != NULL && job_is_paused(s, job->serial, now_ms, &ignored))))
             look_at(s, called, now_ms + LOOK_AGAIN_MS);
         else if (!propose(s, called, job, room))

@@ -7,6 +7,7 @@
 #include "state/rows/fields.h"
 #include "state/rows/record_internal.h"
 #include "state/rows/values.h"
+#include "state/calls/calls.h"
 
 /* Encoded sizes of the elements that put_slot and put_range write (command.c). */
 enum { SLOT_SIZE = ID_SIZE + 8 + 4, RANGE_SIZE = 8 + 8 + 8 + 2, BACKFILL_SLOT_SIZE = ID_SIZE + 8 + 1 };
@@ -38,7 +39,7 @@ static void take_text_field(struct reader *fields, struct bytes value, char *out
 static uint16_t own_count(enum command_type type)
 {
     if (type == COMMAND_TRIGGER)
-        return COMMAND_FIELD_OUTPUTS - COMMAND_FIELD_OWN + 1;
+        return COMMAND_FIELD_CALL - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_JOB_PUT)
         return COMMAND_FIELD_SHOWN - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_SWEEP)

@@ -17,12 +17,12 @@ void line_remove(struct line *line, struct line_item *item);
 
 struct group {
     struct line_item item; /* in `waiting` of its parent, while its own is not empty */
-    struct line waiting;   /* groups; of a job, requests */
+    struct line waiting;   /* groups; at the lowest level, requests */
     struct group *parent;  /* NULL: a root */
     const char *name;
     size_t users; /* groups below it, and requests */
     size_t begun;
-    size_t quick;        /* of a lane: quick answers in a row */
+    size_t quick;        /* of a lane, and at the lowest level: quick answers in a row */
     int held_by;         /* of a lane: enum queue_limit, at the last call of queue_take */
     long version;        /* of a host: the lowest version of its responses; 0: none yet */
     int64_t answered_ns; /* of a host, and of their root: monotonic, the newest response */

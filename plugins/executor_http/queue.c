@@ -22,7 +22,7 @@ void queue_init(struct queue *q, size_t max_connections, size_t max_per_host, co
 
 static struct group *lane_of(const struct transfer *t)
 {
-    return t->job_group->parent;
+    return t->group->parent->parent;
 }
 
 static struct group *host_of(const struct transfer *t)
@@ -50,6 +50,7 @@ static void count_begun(struct queue *q, const struct transfer *t, size_t step)
     host->begun += step;
     q->connections += connections_of(q, host->begun);
     lane_of(t)->begun += step;
+    t->group->begun += step;
     t->team_group->begun += step;
     q->teams.begun += step;
 }
@@ -59,8 +60,8 @@ static size_t three_quarters(size_t all)
     return all - all / 4;
 }
 
-/* Of the last quarter, a lane gets its first one, and one more for each quick answer while it has fewer than are
- * free. */
+/* Of the last quarter, a lane or a group of calls gets its first one, and one more for each quick answer while it has
+ * fewer than are free. */
 static bool may_take(const struct group *lane, size_t used, size_t all)
 {
     return used < three_quarters(all) || (used < all && lane->begun <= lane->quick && lane->begun < all - used);
@@ -94,11 +95,28 @@ static bool has_connection(const struct queue *q, const struct transfer *t)
     return may_take(lane_of(t), q->connections, q->max_connections);
 }
 
-/* Without the breaker. */
+static size_t requests_max(const struct queue *q, const struct group *host)
+{
+    return q->max_per_host * (host->version >= CURL_HTTP_VERSION_2_0 ? STREAMS : 1);
+}
+
+/* Groups of calls share what their lane and their host can get, as lanes share the node. */
+static bool group_may_take(const struct queue *q, const struct transfer *t)
+{
+    size_t most = requests_max(q, host_of(t)), of_lane = t->has_teams ? three_quarters(most) : most;
+
+    if (t->places >= PLACES_SHARED_MIN && three_quarters(t->places) < of_lane) {
+        of_lane = three_quarters(t->places);
+    }
+    return t->call_group[0] == '\0' ||
+           (may_take(t->group, host_of(t)->begun, most) && may_take(t->group, lane_of(t)->begun, of_lane));
+}
+
+/* Without the breaker, and without the limit of its group. */
 static enum queue_limit limit_of(const struct queue *q, const struct transfer *t)
 {
     const struct group *host = host_of(t);
-    size_t most = q->max_per_host * (host->version >= CURL_HTTP_VERSION_2_0 ? STREAMS : 1);
+    size_t most = requests_max(q, host);
 
     if (t->is_notification) {
         return LIMIT_NONE; /* the node runs only a few of each notifier */
@@ -119,8 +137,10 @@ static bool awaits_probe(const struct queue *q, const struct transfer *t)
 void queue_note_end(struct queue *q, struct transfer *t, long version, int64_t now_ns)
 {
     struct group *host = host_of(t), *lane = lane_of(t);
+    bool is_quick = version > 0 && now_ns - t->begun_ns < QUICK_ANSWER_MS * INT64_C(1000000);
 
-    lane->quick = version > 0 && now_ns - t->begun_ns < QUICK_ANSWER_MS * INT64_C(1000000) ? lane->quick + 1 : 0;
+    lane->quick = is_quick ? lane->quick + 1 : 0;
+    t->group->quick = is_quick ? t->group->quick + 1 : 0;
     if (version == 0) {
         return;
     }
@@ -133,7 +153,7 @@ void queue_note_end(struct queue *q, struct transfer *t, long version, int64_t n
 /* ---- Requests ---- */
 
 /* Notifications have lanes of their own, so that no other request is in front of them. */
-static struct group *ref_job_group(struct queue *q, const struct transfer *t)
+static struct group *ref_group(struct queue *q, const struct transfer *t)
 {
     char name[TEAM_SIZE + 1];
     struct group *host = group_ref(&q->groups, &q->hosts, t->origin);
@@ -141,20 +161,22 @@ static struct group *ref_job_group(struct queue *q, const struct transfer *t)
     (void)snprintf(name, sizeof(name), "%c%s", t->is_notification ? 'n' : 'r', t->team);
     struct group *lane = host == NULL ? NULL : group_ref(&q->groups, host, name);
     struct group *job = lane == NULL ? NULL : group_ref(&q->groups, lane, t->job_id);
+    struct group *group = job == NULL ? NULL : group_ref(&q->groups, job, t->call_group);
+    group_unref(&q->groups, job);
     group_unref(&q->groups, lane);
     group_unref(&q->groups, host);
-    return job;
+    return group;
 }
 
 bool queue_add(struct queue *q, struct transfer *t)
 {
     t->team_group = group_ref(&q->groups, &q->teams, t->team);
-    t->job_group = t->team_group == NULL ? NULL : ref_job_group(q, t);
-    if (t->job_group == NULL) {
+    t->group = t->team_group == NULL ? NULL : ref_group(q, t);
+    if (t->group == NULL) {
         group_unref(&q->groups, t->team_group);
         return false;
     }
-    group_add_waiting(t->job_group, &t->item);
+    group_add_waiting(t->group, &t->item);
     q->next_end_ns = t->wait_until_ns < q->next_end_ns ? t->wait_until_ns : q->next_end_ns;
     return true;
 }
@@ -168,6 +190,21 @@ static void follow_line(const struct queue *q, struct transfer *t)
     transfer_wait_anew(t, host->begun > 0 ? host->answered_ns : q->hosts.answered_ns);
 }
 
+/* NULL: each group of the lane has its share. Only groups with requests in flight are passed over, so the walk is
+ * short. */
+static struct transfer *first_within_share(const struct queue *q, const struct group *lane)
+{
+    for (struct line_item *job = lane->waiting.first; job != NULL; job = job->behind) {
+        for (struct line_item *item = ((struct group *)job)->waiting.first; item != NULL; item = item->behind) {
+            struct group *group = (struct group *)item;
+            if (group->begun == 0 || group_may_take(q, (struct transfer *)group->waiting.first)) {
+                return (struct transfer *)group->waiting.first;
+            }
+        }
+    }
+    return NULL;
+}
+
 /* The first request of the host that may begin; NULL: none. Notes for each lane what holds it. */
 static struct transfer *look_at_host(const struct queue *q, const struct group *host)
 {
@@ -175,8 +212,8 @@ static struct transfer *look_at_host(const struct queue *q, const struct group *
 
     for (struct line_item *item = host->waiting.first; item != NULL; item = item->behind) {
         struct group *lane = (struct group *)item;
-        struct transfer *t = (struct transfer *)((struct group *)lane->waiting.first)->waiting.first;
-        enum queue_limit limit = limit_of(q, t);
+        struct transfer *t = first_within_share(q, lane);
+        enum queue_limit limit = t != NULL ? limit_of(q, t) : LIMIT_HOST;
         lane->held_by = (int)(limit == LIMIT_NONE && awaits_probe(q, t) ? LIMIT_PROBE : limit);
         next = next == NULL && lane->held_by == LIMIT_NONE ? t : next;
     }
@@ -197,8 +234,8 @@ struct transfer *queue_take(struct queue *q)
         return NULL;
     }
     follow_line(q, chosen);
-    group_served(chosen->job_group);
-    group_remove_waiting(chosen->job_group, &chosen->item);
+    group_served(chosen->group);
+    group_remove_waiting(chosen->group, &chosen->item);
     count_begun(q, chosen, 1);
     chosen->begun = true;
     return chosen;
@@ -211,18 +248,18 @@ bool queue_is_for(const struct transfer *t)
 
 void queue_remove(struct queue *q, struct transfer *t)
 {
-    if (t->job_group == NULL) {
+    if (t->group == NULL) {
         return;
     }
     if (t->begun) {
         count_begun(q, t, SIZE_MAX);
     } else {
-        group_remove_waiting(t->job_group, &t->item);
+        group_remove_waiting(t->group, &t->item);
     }
-    group_unref(&q->groups, t->job_group);
+    group_unref(&q->groups, t->group);
     group_unref(&q->groups, t->team_group);
     t->begun = false;
-    t->job_group = t->team_group = NULL;
+    t->group = t->team_group = NULL;
 }
 
 static bool is_overdue(const struct queue *q, struct transfer *t, int64_t now_ns)
@@ -257,7 +294,7 @@ struct transfer *queue_find_overdue(struct queue *q, int64_t now_ns)
 
     if (now_ns >= q->next_end_ns) {
         q->next_end_ns = INT64_MAX;
-        find_overdue(q, &q->hosts, 3, now_ns, &overdue);
+        find_overdue(q, &q->hosts, 4, now_ns, &overdue);
     }
     return overdue;
 }

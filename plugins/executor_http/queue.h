@@ -15,7 +15,7 @@ struct queue {
     size_t connections;   /* maximum number in use, without those of notifications */
     size_t notifications; /* that have begun */
     struct groups groups;
-    struct group hosts, teams;     /* roots: hosts have lanes, one for each team, and lanes have jobs */
+    struct group hosts, teams;     /* roots: a host has a lane for each team; then jobs, then groups of calls */
     int64_t next_end_ns;           /* monotonic; the earliest time at which a waiting request gives up */
     const struct breaker *breaker; /* requests wait for the end of a probe, too */
 };
@@ -25,8 +25,8 @@ void queue_init(struct queue *queue, size_t max_connections, size_t max_per_host
 
 /* Adds a request for `transfer->origin`. False: out of memory. */
 bool queue_add(struct queue *queue, struct transfer *transfer);
-/* The next request that may begin: of the host with the fewest connections in use, round-robin by team and job. NULL:
- * none. */
+/* The next request that may begin: of the host with the fewest connections in use, round-robin by team, job and
+ * group. NULL: none. */
 struct transfer *queue_take(struct queue *queue);
 /* True if a request that has begun may use its connection slot for the next hop too. */
 bool queue_is_for(const struct transfer *transfer);

@@ -35,6 +35,9 @@ static void take_owner(struct transfer *t, const struct chronos_run *run)
     t->places = (size_t)run->places;
     t->has_teams = run->team != NULL;
     (void)snprintf(t->team, sizeof(t->team), "%s", t->has_teams ? run->team : "");
+    if (CHRONOS_HAS(run, struct chronos_run, group) && run->group != NULL) {
+        (void)snprintf(t->call_group, sizeof(t->call_group), "%s", run->group);
+    }
 }
 
 const char *transfer_breaker_name(const struct transfer *t, char out[BREAKER_NAME_SIZE])

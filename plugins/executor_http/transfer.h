@@ -12,6 +12,7 @@ enum {
     MESSAGE_SIZE = 640,
     TEAM_SIZE = 256,
     JOB_ID_SIZE = 64,
+    CALL_GROUP_SIZE = 72,
     BREAKER_NAME_SIZE = ORIGIN_SIZE + TEAM_SIZE + 8
 };
 
@@ -44,10 +45,10 @@ struct transfer {
     int64_t waited_ms; /* total time for which hops waited for a free connection */
 
     /* Members of the queue: see queue.h. */
-    char team[TEAM_SIZE], job_id[JOB_ID_SIZE];
+    char team[TEAM_SIZE], job_id[JOB_ID_SIZE], call_group[CALL_GROUP_SIZE];
     bool has_teams, is_notification;
-    size_t places;                        /* see chronos_run; 0: unknown */
-    struct group *job_group, *team_group; /* NULL: not in the queue */
+    size_t places;                    /* see chronos_run; 0: unknown */
+    struct group *group, *team_group; /* NULL: not in the queue */
     struct transfer *next_overdue;
     int64_t queued_ns, wait_until_ns; /* monotonic */
     bool begun;

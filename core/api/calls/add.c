@@ -175,6 +175,8 @@ static void on_added(struct operation *operation, const struct outcome *outcome)
         (void)idempotency_refused(status, &err); /* sent below */
     else if (status == STATUS_TOO_MANY)
         (void)error_set(&err, status, "a job has at most %d calls", CALLS_PER_JOB_MAX); /* sent below */
+    else if (status == STATUS_CONFLICT)
+        (void)error_set(&err, status, "the job was edited, and takes no calls"); /* sent below */
     if (status) {
         operation_refuse(operation, &err);
         return;

@@ -23,6 +23,7 @@
 #include "base/scalar.h"
 #include "history/run_json.h"
 #include "job/autonomous.h"
+#include "job/calls.h"
 #include "job/document.h"
 #include "job/field_errors.h"
 #include "job/hosts.h"
@@ -35,6 +36,7 @@
 #include "job/variables.h"
 #include "job/version.h"
 #include "options/value_places.h"
+#include "scheduler/calls.h"
 #include "state/level.h"
 #include "state/rows/members.h"
 
@@ -552,6 +554,14 @@ static bool check_users(const struct edit *edit, const struct job_current *prese
            refuse_document(edit, false, STATUS_INVALID, next);
 }
 
+static bool check_calls(struct edit *edit, const struct job_current *present, const struct job_document *job,
+                        struct edit_next *next)
+{
+    const struct call_counts *counts = scheduler_job_calls(edit->api->config.scheduler, present->row.serial);
+    return job_calls_check(counts, present->document, job, &edit->warnings, &next->refusal.err) == STATUS_OK ||
+           refuse(next, false);
+}
+
 static void build_put(struct edit *edit, struct edit_next *next)
 {
     const struct plugin_registry *registry = edit->api->config.registry;
@@ -574,7 +584,8 @@ static void build_put(struct edit *edit, struct edit_next *next)
         else if (field_get(&(struct fields){.object = input}, "enabled") == NULL)
             job_finished_keep(&present, moves_slots(&present.spec, &job.spec), &job, &edit->warnings);
         bool agreed = check_rights(edit, &job, present.document, next) &&
-                      check_users(edit, &present, input, &job, next) && check_team(edit, &present, &job, next) &&
+                      check_users(edit, &present, input, &job, next) && check_calls(edit, &present, &job, next) &&
+                      check_team(edit, &present, &job, next) &&
                       ask_executor(edit, &present, job.executor, &job.params, next);
         if (agreed && !edit->dry_run)
             build_new_version(edit, &present, &job, next);
@@ -896,6 +907,8 @@ static void propose_replay(struct edit *edit, const struct job_replay *old, stru
     if (cluster_feature_level(edit->api->config.cluster) >= LEVEL_ROUNDS)
         cause.replayed = old->round;
     encode_cause(edit, &cause, command);
+    if (!id_is_zero(&old->call))
+        command_add_field(command, COMMAND_FIELD_CALL, (struct bytes){old->call.bytes, sizeof old->call.bytes});
     next->audit = describe_run(edit, old->job_name, old->cause.executor);
     propose(edit, command, next);
 }

@@ -9,10 +9,30 @@
 #include "state/hosts/read.h"
 #include "state/rows/values.h"
 #include "execute/params.h"
+#include "state/calls/calls.h"
 
 enum { NEWER_RUNS_MAX = 1000, REPLAY_DEPTH_MAX = 16 }; /* that the search for an earlier replay reads */
 
-static enum status read_answer(const struct execution_row *row, struct job_replay *ret, struct error *err)
+/* A replay would leave the call failed, so that somebody would send it once more. */
+static enum status read_call(struct state_view *view, const cJSON *run, struct job_replay *ret, struct error *err)
+{
+    const char *id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(run, "idempotency_key"));
+    const char *key =
+        cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(run, "call"), "key"));
+    if (id == NULL || !id_parse(CALL_ID_PREFIX, id, strlen(id), &ret->call))
+        return STATUS_OK;
+    struct call call = {.id = ret->call};
+    ret->cause.no_dependents = true;
+    (void)snprintf(call.key, sizeof call.key, "%s", key != NULL ? key : "");
+    const enum status status = state_find_failed_call(view, ret->serial, &call, err);
+    if (status != STATUS_OK)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return error_set(err, STATUS_CONFLICT, "the call \"%s\" of this run has failed; use chronosctl call repeat",
+                     call.key);
+}
+
+static enum status read_answer(struct state_view *view, const struct execution_row *row, struct job_replay *ret,
+                               struct error *err)
 {
     cJSON *json = NULL;
     enum status status = json_parse(row->json.data, row->json.size, &json, err);
@@ -23,8 +43,9 @@ static enum status read_answer(const struct execution_row *row, struct job_repla
     ret->cause.job_version = cJSON_IsNumber(version) ? (uint32_t)version->valuedouble : 0;
     if (cJSON_IsString(node))
         (void)snprintf(ret->node, sizeof ret->node, "%s", node->valuestring);
+    status = read_call(view, json, ret, err);
     cJSON_Delete(json);
-    return STATUS_OK;
+    return status;
 }
 
 static enum status read_run(struct state_view *view, const struct id *run, struct buffer *overrides,
@@ -45,7 +66,6 @@ static enum status read_run(struct state_view *view, const struct id *run, struc
         return error_set(err, STATUS_CONFLICT, "a notification cannot be replayed");
     ret->serial = row.serial;
     ret->cause.scheduled_ms = row.scheduled_ms;
-    ret->cause.no_dependents = row.trigger == TRIGGER_CALL;
     ret->round = id_is_zero(&row.round) ? *run : row.round;
     buffer_clear(overrides);
     buffer_append(overrides, row.overrides.data, row.overrides.size);
@@ -53,7 +73,7 @@ static enum status read_run(struct state_view *view, const struct id *run, struc
     buffer_append(&ret->params, row.params.data, row.params.size);
     ret->cause.params = buffer_bytes(&ret->params);
     return overrides->failed == STATUS_OK && ret->params.failed == STATUS_OK
-               ? read_answer(&row, ret, err)
+               ? read_answer(view, &row, ret, err)
                : error_set(err, STATUS_NO_MEMORY, "out of memory");
 }
 

@@ -7,6 +7,7 @@
 struct job_replay {
     struct id round;            /* of the run */
     struct trigger_cause cause; /* version, executor and scheduled time of the run */
+    struct id call;             /* whose idempotency key the run had; zero: none */
     struct id job;
     uint64_t serial;
     enum placement placement; /* of the job today */

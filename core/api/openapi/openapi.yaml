@@ -1362,7 +1362,7 @@ types:
     params: map of any
     status: waiting|running|failed
     idempotency_key: text
-    execution_id: ExecutionId or null - its newest run
+    execution_id: ExecutionId or null - its newest run, until retention deletes it
     error: text or null
     attempts: integer
   CallPage:
@@ -1414,6 +1414,7 @@ types:
     params?: map of any
     outputs?: map of any - of a success; `output` is the text that the run has printed
     call?: RunCall - with the trigger call
+    idempotency_key?: text - of the call; also in a replay of its run
     host?: text or null - of a job that runs on one host
     hosts?: RoundCounts - of a job that runs on all its hosts
   Attempt:

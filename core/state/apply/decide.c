@@ -5,6 +5,7 @@
 #include "state/apply/copies/copies.h"
 #include "state/apply/rounds/offers.h"
 #include "state/apply/rounds/rounds_internal.h"
+#include "state/calls/calls.h"
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
 {
@@ -463,6 +464,9 @@ static enum status take_cause(struct apply *a, struct triggering *t)
                                                           : take_starts(a, t);
     t->extras.no_dependents = t->cause.no_dependents;
     t->extras.link = t->cause.link;
+    const struct bytes call = a->own.values[COMMAND_FIELD_CALL - COMMAND_FIELD_OWN];
+    if (a->is_level_3 && t->cause.trigger == TRIGGER_REPLAY && call.size == ID_SIZE)
+        memcpy(t->extras.call_id.bytes, call.data, ID_SIZE);
     return status;
 }
 

@@ -5,6 +5,7 @@
 #include "state/apply/approval.h"
 #include "state/apply/copies/copies.h"
 #include "state/apply/rounds/rounds_internal.h"
+#include "state/calls/apply_internal.h"
 #include "state/rows/members.h"
 #include "state/rows/recall.h"
 
@@ -437,6 +438,8 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     if (!status)
         status = settle_counts(a, &job->spec, &put->spec);
     if (!status)
+        status = calls_follow_edit(a, &job->spec, &put->spec);
+    if (!status)
         status = apply_policy(a, job, &put->spec);
     return status || !brings_depends(a) ? status : set_depends(a, put->spec.serial);
 }
@@ -461,7 +464,9 @@ static enum status replace_job(struct apply *a, struct job_put *put, struct deci
         return apply_refuse(a, STATUS_NAME_TAKEN);
     if (!due_fits(put->due, &job))
         return apply_refuse(a, STATUS_STALE);
-    status = judge_names(a, put, &job.spec);
+    status = calls_judge_edit(a, &job.spec, &put->spec);
+    if (!status && !a->result->status)
+        status = judge_names(a, put, &job.spec);
     return status || a->result->status ? status : edit_job(a, put, due, &job);
 }
 

@@ -11,6 +11,16 @@ must_use enum status apply_calls_take(struct apply *a);
 must_use enum status call_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
                                   const struct run_end *end);
 
+/* --- edit.c: edits of a job with calls --- */
+
+struct call_queue;
+/* Refuses the entry as STALE if the job has calls, and could not run them afterwards. */
+must_use enum status calls_judge_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after);
+must_use enum status calls_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after);
+/* Lets some more groups follow the limits of an edit. */
+must_use enum status queue_review(struct call_queue *q, const struct job_rules *rules);
+int64_t calls_interval_us(const struct job_rules *rules); /* between two calls of a group; 0: it has no rate */
+
 /* --- state/apply/rounds/health.c --- */
 
 /* The job has so many failed calls now. `failure`: the run of the one that was added; NULL: there are fewer. */

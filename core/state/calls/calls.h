@@ -32,22 +32,29 @@ struct call_counts {
     int64_t most;    /* max_concurrent of the job when the row was written */
     int64_t held_ms; /* no group has its turn before this time, because a run was skipped */
     int64_t tickets, turns;
+    /* 1: an edit has changed the limits, and the groups from `review_from` on have not followed yet. */
+    int64_t is_reviewing;
+    char review_from[CALL_GROUP_MAX + 2];
 };
 bool is_call_counts_key(struct bytes key); /* of the table `calls` */
 must_use enum status call_counts_decode(struct bytes row, struct call_counts *ret, struct error *err);
 
-/* Why a job cannot run calls, as the name of its field; NULL: it can. Calls that it has already wait. */
+/* Why a job cannot run calls, as the name of its field; NULL: it can. */
 const char *calls_obstacle(const struct job_rules *rules, bool is_on_all_nodes);
 
-/* The member `call` of a run's JSON, if it is the run of a call. */
+/* The members `call` and `idempotency_key` of a run's JSON. The replay of a call's run has only the second. */
 void call_write_of_run(struct json_writer *w, const struct run_extras *extras);
+void call_group_of_run(const struct run_extras *extras, char ret[CALL_GROUP_MAX + 1]); /* "": none */
+
+/* Of a TRIGGER that replays the run of a call: the id of that call. */
+enum { COMMAND_FIELD_CALL = 75 };
 
 /* --- CALLS: a client's change. NOT_FOUND: the job is deleted --- */
 
 enum calls_action {
     /* Adds all calls or none. Each replaces the call with its key that waits for its first run. A time in the past
      * means now. Apply gives the ids. `sweep_deleted` of the result counts the replaced calls. TOO_MANY:
-     * CALLS_PER_JOB_MAX. */
+     * CALLS_PER_JOB_MAX. CONFLICT: see calls_obstacle. */
     CALLS_PUT = 1,
     /* Deletes waiting and failed calls with the key, at most CALLS_PER_REQUEST_MAX. STALE: there is none. */
     CALLS_DELETE,
@@ -83,6 +90,10 @@ void calls_take_encode(const struct calls_take *take, struct buffer *out);
 must_use enum status state_next_call_counts(struct state_view *view, uint64_t *serial, struct buffer *ret_row,
                                             struct error *err);
 
+/* NOT_FOUND: the job has no such failed call. */
+must_use enum status state_find_failed_call(struct state_view *view, uint64_t serial, const struct call *call,
+                                            struct error *err);
+
 /* Waiting calls come by group and time, running ones by their start, and failed ones by key. */
 enum { CALL_CURSOR_MAX = CALL_KEY_MAX + 1 + 16, CALLS_EXAMINED_MAX = 10000 };
 struct call_query {
@@ -92,7 +103,8 @@ struct call_query {
     uint8_t cursor[CALL_CURSOR_MAX];
     size_t cursor_size; /* 0: from the start; afterwards: there are no more */
 };
-/* The call is borrowed. False: the list ends before this call, and the cursor names it. Must not use the view. */
+/* The call is borrowed; its `execution` is zero if retention has deleted that run. False: the list ends before this
+ * call, and the cursor names it. Must not use the view. */
 typedef bool (*call_visit)(void *arg, const struct call *call);
 /* Reads at most CALLS_EXAMINED_MAX rows, and moves the cursor. */
 must_use enum status state_list_calls(struct state_view *view, struct call_query *query, call_visit visit, void *arg,

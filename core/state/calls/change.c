@@ -117,6 +117,8 @@ enum status apply_calls(struct apply *a)
     enum status status = load_spec(a, serial, &spec);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
+    if (action == CALLS_PUT && calls_obstacle(&spec.rules, spec.placement == PLACEMENT_ALL) != NULL)
+        return apply_refuse(a, STATUS_CONFLICT);
     status = queue_open(a, &spec, &q);
     if (!status && action == CALLS_PUT &&
         q.counts.of[CALL_WAITING] + q.counts.of[CALL_FAILED] + count > CALLS_PER_JOB_MAX)

@@ -34,7 +34,9 @@ static enum status find_next_turn(struct call_queue *q)
     struct calls_key at = calls_key(CALLS_TURNS, q->serial, NULL);
     enum status status = seek(q, &at, CALLS_FRONT_SIZE, NULL);
     q->counts.next_ms = status ? 0 : (int64_t)load_be64(at.bytes + CALLS_FRONT_SIZE);
-    if (!status && q->counts.next_ms < q->counts.held_ms)
+    if (q->counts.is_reviewing)
+        q->counts.next_ms = TURN_AT_ONCE;
+    if (q->counts.next_ms != 0 && q->counts.next_ms < q->counts.held_ms)
         q->counts.next_ms = q->counts.held_ms;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }

@@ -40,6 +40,12 @@ enum status state_next_call_counts(struct state_view *view, uint64_t *serial, st
     return status;
 }
 
+enum status state_find_failed_call(struct state_view *view, uint64_t serial, const struct call *call, struct error *err)
+{
+    struct calls_key at = calls_key_by_key(CALLS_FAILED, serial, call);
+    return calls_seek(view->state, &view->txn, &at, at.size, NULL, err);
+}
+
 /* --- lists --- */
 
 struct listing {
@@ -68,11 +74,22 @@ static void list_begin(struct listing *l)
         calls_key_add(&l->at, query->cursor, query->cursor_size);
 }
 
+static enum status forget_deleted_run(struct listing *l, struct call *call)
+{
+    struct calls_key at = {.size = ID_SIZE};
+    if (id_is_zero(&call->execution))
+        return STATUS_OK;
+    memcpy(at.bytes, call->execution.bytes, ID_SIZE);
+    enum status status = seek_in(l->view->state, &l->view->txn, STATE_EXECUTIONS, &at, ID_SIZE, NULL, l->err);
+    if (status == STATUS_NOT_FOUND)
+        call->execution = (struct id){{0}};
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 /* *ret has no key if the row is no call. */
 static enum status read_call(struct listing *l, struct call *ret)
 {
     struct calls_key key = l->at;
-    struct bytes row = buffer_bytes(&l->row);
     enum status status = STATUS_OK;
     ret->key[0] = '\0';
     if (l->query->status == CALL_RUNNING) {
@@ -87,9 +104,12 @@ static enum status read_call(struct listing *l, struct call *ret)
         key.size ==
             CALLS_FRONT_SIZE + 1 + strnlen((const char *)key.bytes + CALLS_FRONT_SIZE, key.size - CALLS_FRONT_SIZE))
         return STATUS_OK;
-    if (key.bytes[0] == CALLS_BY_KEY && !(status = call_place_decode(CALLS_BYTES(l->at), row, &key, l->err)))
-        status = store_get(&l->view->txn, l->view->state->tables[STATE_CALLS], CALLS_BYTES(key), &row, l->err);
-    return status ? status : call_decode(CALLS_BYTES(key), row, ret, l->err);
+    if (key.bytes[0] == CALLS_BY_KEY &&
+        !(status = call_place_decode(CALLS_BYTES(l->at), buffer_bytes(&l->row), &key, l->err)))
+        status = calls_seek(l->view->state, &l->view->txn, &key, key.size, &l->row, l->err);
+    if (!status)
+        status = call_decode(CALLS_BYTES(key), buffer_bytes(&l->row), ret, l->err);
+    return status ? status : forget_deleted_run(l, ret);
 }
 
 static bool is_wanted(const struct call_query *query, const struct call *call)

@@ -80,6 +80,8 @@ static const struct member_field counts_fields[] = {
     INT(6, call_counts, turns),
     INT(7, call_counts, most),
     INT(8, call_counts, held_ms),
+    INT(9, call_counts, is_reviewing),
+    STRING(10, call_counts, review_from),
 };
 static const struct member_field group_fields[] = {
     INT(1, call_group, running),
@@ -216,6 +218,13 @@ static const char *group_of_run(const struct run_extras *extras)
     return group != NULL ? group : "";
 }
 
+void call_group_of_run(const struct run_extras *extras, char ret[CALL_GROUP_MAX + 1])
+{
+    ret[0] = '\0';
+    if (extras->call.size > 0)
+        (void)snprintf(ret, CALL_GROUP_MAX + 1, "%s", group_of_run(extras));
+}
+
 void call_of_run(const struct open_run *run, struct call *ret)
 {
     *ret = (struct call){.id = run->extras.call_id,
@@ -228,11 +237,16 @@ void call_of_run(const struct open_run *run, struct call *ret)
     if (run->extras.call.size == 0)
         return;
     (void)snprintf(ret->key, sizeof ret->key, "%s", (const char *)run->extras.call.data);
-    (void)snprintf(ret->group, sizeof ret->group, "%s", group_of_run(&run->extras));
+    call_group_of_run(&run->extras, ret->group);
 }
 
 void call_write_of_run(struct json_writer *w, const struct run_extras *extras)
 {
+    char id[ID_TEXT_SIZE];
+    if (id_is_zero(&extras->call_id))
+        return;
+    id_format(CALL_ID_PREFIX, &extras->call_id, id);
+    json_member_string(w, "idempotency_key", id);
     if (extras->call.size == 0)
         return;
     const char *group = group_of_run(extras);

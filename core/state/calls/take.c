@@ -44,10 +44,9 @@ static enum status start_call(struct taking *t, const struct call *call)
 
 static void count_for_rate(const struct taking *t, struct call_group *group)
 {
-    const struct job_rules *rules = &t->spec.rules;
-    const int64_t now_us = t->q.a->wall_ms * 1000, rate = rules->calls_group_rate;
+    const int64_t now_us = t->q.a->wall_ms * 1000, interval_us = calls_interval_us(&t->spec.rules);
     const int64_t from_us = now_us - group->ready_us <= RATE_SLACK_US ? group->ready_us : now_us;
-    group->ready_us = rate > 0 ? from_us + (rules->calls_group_period_ms * 1000 + rate - 1) / rate : 0;
+    group->ready_us = interval_us > 0 ? from_us + interval_us : 0;
 }
 
 /* NOT_FOUND: the group has no call that may start. */
@@ -107,7 +106,7 @@ static enum status take_calls(struct taking *t)
     const uint32_t active = t->marks.active;
     const int64_t room = t->q.counts.most - (active - t->marks.waiting),
                   offered = (a->body.end - a->body.at) / SLOT_SIZE;
-    enum status status = STATUS_OK;
+    enum status status = queue_review(&t->q, &t->spec.rules);
     t->left = room < offered ? room : offered;
     begin_runs_of_job(a);
     for (uint32_t i = 0; !status && i < TURNS_MAX && (t->left > 0 || t->q.counts.of[CALL_WAITING] == 0); i++)

@@ -20,6 +20,7 @@ static struct queue queue;
 static struct transfer *transfers[TRANSFERS_MAX];
 static size_t count, places;
 static int64_t now_ns;
+static const char *group; /* of the next requests */
 
 static int64_t read_clock(const struct chronos_host *host, int32_t clock)
 {
@@ -33,6 +34,7 @@ static int setup(void **state)
     (void)state;
     queue_init(&queue, 256, 32, &breaker);
     count = places = 0;
+    group = NULL;
     now_ns = MS;
     return 0;
 }
@@ -57,7 +59,8 @@ static void add(int receiver, const char *team, const char *job_id, size_t reque
                                     .job_id = job_id,
                                     .trigger = strcmp(job_id, "notifier") == 0 ? "notification" : "schedule",
                                     .team = team,
-                                    .places = places};
+                                    .places = places,
+                                    .group = group};
 
     for (size_t i = 0; i < requests; i++) {
         struct http_job job = {.limit_ms = 10000};
@@ -98,7 +101,7 @@ static void test_turns_by_team_and_job(void **state)
     add(1, "", "x", 2);
     for (size_t i = 0; (t = queue_take(&queue)) != NULL; i++) {
         order[i] = t->job_id[0];
-        assert_true(t != transfers[1] || transfers[0]->job_group == NULL);
+        assert_true(t != transfers[1] || transfers[0]->group == NULL);
         answer(t, CURL_HTTP_VERSION_1_1);
     }
     assert_string_equal(order, "axbxaba");
@@ -185,6 +188,42 @@ static void test_one_team_leaves_a_quarter(void **state)
     assert_int_equal(take_all(), 1);
 }
 
+static void test_slow_groups_leave_connections_to_the_others(void **state)
+{
+    static const char *const slow[] = {"a", "b", "c", "d"};
+
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        group = slow[i];
+        add(1, NULL, "job", 20);
+    }
+    assert_int_equal(take_all(), 24);
+    assert_true(transfers[65]->begun && !transfers[6]->begun); /* they took turns */
+    group = "quick";
+    add(1, NULL, "job", 20);
+    assert_int_equal(take_all(), 1);
+    answer(transfers[80], CURL_HTTP_VERSION_1_1);
+    assert_int_equal(take_all(), 2);
+    group = NULL;
+    add(1, NULL, "other", 1);
+    assert_int_equal(take_all(), 1);
+}
+
+static void test_a_slow_group_leaves_streams_within_its_team(void **state)
+{
+    (void)state;
+    places = 256;
+    group = "slow";
+    add(1, "one", "job", 400);
+    assert_int_equal(take_all(), 18);
+    now_ns += QUICK_ANSWER_MS * MS;
+    answer(transfers[0], CURL_HTTP_VERSION_2_0);
+    assert_int_equal(take_all(), 144 - 17);
+    group = "quick";
+    add(1, "one", "job", 1);
+    assert_int_equal(take_all(), 1);
+}
+
 static void test_notifications_always_get_one(void **state)
 {
     (void)state;
@@ -222,6 +261,8 @@ int main(void)
         TEST(test_two_teams_share_two_places),
         TEST(test_few_places_are_all_used),
         TEST(test_one_team_leaves_a_quarter),
+        TEST(test_slow_groups_leave_connections_to_the_others),
+        TEST(test_a_slow_group_leaves_streams_within_its_team),
         TEST(test_notifications_always_get_one),
         TEST(test_nobody_gives_up_in_a_line_that_moves),
     };

@@ -15,6 +15,7 @@ struct world {
     struct job_spec spec;
     struct id job;
     uint64_t serial;
+    uint32_t edits;
     struct calls_take take; /* the newest one */
 };
 
@@ -61,7 +62,7 @@ static const char *take(struct world *w, uint32_t count)
     static char keys[4096];
     struct buffer command = command_buffer();
     w->take = (struct calls_take){
-        .serial = w->serial, .job_version = 1, .node_count = 1, .nodes = {w->node}, .slot_count = count};
+        .serial = w->serial, .job_version = 1 + w->edits, .node_count = 1, .nodes = {w->node}, .slot_count = count};
     for (uint32_t i = 0; i < count; i++)
         w->take.slots[i].execution = fixture_id(w->f);
     calls_take_encode(&w->take, &command);
@@ -230,6 +231,58 @@ static void the_rate_outlives_the_last_call(void **state)
     assert_int_equal(count_rows(w.f, STATE_CALLS), 0);
 }
 
+static enum status edit(struct world *w)
+{
+    const enum status status = put_job(w->f, &w->spec, &w->job, 1 + w->edits, false, NULL).status;
+    w->edits += status == STATUS_OK;
+    return status;
+}
+
+static void groups_follow_an_edit_of_the_rate_in_steps(void **state)
+{
+    struct world w;
+    begin(&w, state, (struct job_rules){.calls_group_rate = 1, .calls_group_period_ms = 3600000}, 10);
+    put_many(&w, "a", 3, "z", 0);
+    put_many(&w, "later", 600, NULL, 60000);
+    assert_string_equal(take(&w, 8), "a0 ");
+    w.spec.rules.calls_group_period_ms = 1000;
+    assert_int_equal(edit(&w), STATUS_OK);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(counts_of(&w).next_ms, TURN_AT_ONCE);
+        assert_string_equal(take(&w, 8), "");
+    }
+    assert_int_equal(counts_of(&w).next_ms, w.f->now_ms + 1000);
+    w.spec.rules = (struct job_rules){0};
+    assert_int_equal(edit(&w), STATUS_OK);
+    assert_string_equal(take(&w, 8), "");
+    assert_string_equal(take(&w, 8), "a1 a2 ");
+    assert_int_equal(counts_of(&w).next_ms, w.f->now_ms + 60000);
+}
+
+static void a_full_group_follows_a_raised_limit(void **state)
+{
+    struct world w;
+    begin(&w, state, (struct job_rules){.calls_group_max_concurrent = 1}, 10);
+    put_many(&w, "a", 4, "", 0);
+    assert_string_equal(take(&w, 8), "a0 ");
+    w.spec.rules.calls_group_max_concurrent = 3;
+    assert_int_equal(edit(&w), STATUS_OK);
+    assert_string_equal(take(&w, 8), "a1 a2 ");
+    assert_int_equal(counts_of(&w).next_ms, 0);
+}
+
+static void a_job_never_has_calls_that_it_cannot_run(void **state)
+{
+    struct world w;
+    begin(&w, state, (struct job_rules){0}, 10);
+    put_many(&w, "a", 1, "", 1000);
+    w.spec.rules.approval_role = 1;
+    assert_int_equal(edit(&w), STATUS_STALE);
+    assert_int_equal(change(&w, CALLS_DELETE, &(struct call){.key = "a0"}), STATUS_OK);
+    assert_int_equal(edit(&w), STATUS_OK);
+    assert_int_equal(change(&w, CALLS_PUT, &(struct call){.key = "a"}), STATUS_CONFLICT);
+}
+
 static void a_lost_call_returns_until_it_has_failed(void **state)
 {
     struct world w;
@@ -254,6 +307,23 @@ static void a_lost_call_returns_until_it_has_failed(void **state)
     assert_int_equal(list(&w, CALL_WAITING)->count, 2);
     assert_int_equal(change(&w, CALLS_DELETE, &(struct call){.key = "a0"}), STATUS_OK);
     assert_int_equal(count_rows(w.f, STATE_CALLS), 0);
+}
+
+static void a_failed_call_names_no_deleted_run(void **state)
+{
+    struct world w;
+    struct buffer command = command_buffer();
+    begin(&w, state, (struct job_rules){0}, 10);
+    put_many(&w, "a", 1, "", 0);
+    (void)take(&w, 1);
+    end(&w, w.take.slots[0].execution, RUN_FAILED);
+    assert_memory_equal(&list(&w, CALL_FAILED)->items[0].execution, &w.take.slots[0].execution, ID_SIZE);
+    sweep_encode(&(struct sweep){.max_bytes = 1}, &command);
+    assert_int_equal(fixture_apply(w.f, &command).status, STATUS_OK);
+    const struct call call = list(&w, CALL_FAILED)->items[0];
+    assert_true(id_is_zero(&call.execution) && call.attempts == 1);
+    assert_int_equal(change(&w, CALLS_REPEAT, &(struct call){.key = "a0", .id = call.id}), STATUS_OK);
+    assert_string_equal(take(&w, 1), "a0 ");
 }
 
 static void a_call_heals_the_failure_of_a_trigger(void **state)
@@ -395,7 +465,11 @@ int main(void)
         TEST(a_group_has_100_places_unless_it_has_no_name),
         TEST(a_new_call_passes_a_crowd_of_groups),
         TEST(the_rate_outlives_the_last_call),
+        TEST(groups_follow_an_edit_of_the_rate_in_steps),
+        TEST(a_full_group_follows_a_raised_limit),
+        TEST(a_job_never_has_calls_that_it_cannot_run),
         TEST(a_lost_call_returns_until_it_has_failed),
+        TEST(a_failed_call_names_no_deleted_run),
         TEST(a_call_heals_the_failure_of_a_trigger),
         TEST(a_restore_puts_running_calls_back),
         TEST(the_calls_of_a_deleted_job_go_in_steps),
