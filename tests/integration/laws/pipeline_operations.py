@@ -4,7 +4,7 @@ import copy
 from harness import rfc3339
 
 from laws.commands import HOSTS
-from laws.flow import FIRST, NOTHING_TO_DO, Call, Pass, Pipeline, Round, follow, steps_of
+from laws.flow import FIRST, NOTHING_TO_DO, Call, Pass, Pipeline, Round, follow, is_met, steps_of
 from laws.operations import KEYS, OPERATIONS, NothingToDo, edit, operation, perform, tick
 from laws.pipelines import runs_of_call
 
@@ -167,7 +167,8 @@ def resume_round(world, back, begin, is_from, mark, **way):
         raise NothingToDo
     old = rounds[-min(back, len(rounds))]
     marks = {key: f"marked-{world.step}" if mark == "with output" and "outputs" in world.jobs[key].fields else None for key in sorted(old.broken())[:bool(mark)]}
-    named = {key for key in begin if old.results.get(key) and key not in marks} if is_from or not old.broken() else set()
+    can_run = {key for key, result in old.results.items() if result and all(is_met(on, old.results[parent]) for parent, on in world.jobs[key].parents.items())}
+    named = (can_run & set(begin)) - marks.keys() if is_from or not old.broken() else set()
     if not named and not old.broken():
         named = {FIRST}
     body = {"from": [world.jobs[key].name for key in sorted(named)],
