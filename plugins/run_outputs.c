@@ -40,11 +40,16 @@ void run_outputs_deinit(struct run_outputs *outputs)
 }
 
 /* Case does not count: PostgreSQL names the column of `AS userId` "userid". */
+static bool is_named(const struct run_output_value *item, const char *name, size_t name_size)
+{
+    return strlen(item->name) == name_size && strncasecmp(item->name, name, name_size) == 0;
+}
+
 void run_outputs_set(struct run_outputs *outputs, const char *name, size_t name_size, const char *value, size_t size)
 {
     for (size_t i = 0; i < outputs->count; i++) {
         struct run_output_value *item = &outputs->items[i];
-        if (strlen(item->name) != name_size || strncasecmp(item->name, name, name_size) != 0) {
+        if (!is_named(item, name, name_size)) {
             continue;
         }
         free(item->value);
@@ -92,20 +97,34 @@ static bool next_line(struct lines *lines)
     return true;
 }
 
-/* The current line is "name<<END". The value keeps its inner line ends as they are. False: END is missing. */
-static bool read_block(struct run_outputs *outputs, struct lines *lines, size_t name_size)
+/* A second value may come from a line end in another one. NULL, or what is wrong with the line. */
+static const char *set_once(struct run_outputs *outputs, const char *name, size_t name_size, const char *value,
+                            size_t size)
+{
+    for (size_t i = 0; i < outputs->count; i++) {
+        const struct run_output_value *item = &outputs->items[i];
+        if (item->value != NULL && is_named(item, name, name_size) &&
+            (item->size != size || memcmp(item->value, value, size) != 0)) {
+            return "gives an output a second, different value; for several lines write name<<END, the lines, and END";
+        }
+    }
+    run_outputs_set(outputs, name, name_size, value, size);
+    return NULL;
+}
+
+/* The current line is "name<<END". The value keeps its inner line ends as they are. NULL, or what is wrong. */
+static const char *read_block(struct run_outputs *outputs, struct lines *lines, size_t name_size)
 {
     const char *name = lines->text, *mark = name + name_size + 2, *value = lines->next, *value_end = value;
     size_t mark_size = lines->size - name_size - 2;
 
     while (next_line(lines)) {
         if (lines->size == mark_size && memcmp(lines->text, mark, mark_size) == 0) {
-            run_outputs_set(outputs, name, name_size, value, (size_t)(value_end - value));
-            return true;
+            return set_once(outputs, name, name_size, value, (size_t)(value_end - value));
         }
         value_end = lines->text + lines->size;
     }
-    return false;
+    return "begins a value whose last line is missing";
 }
 
 /* NULL, or what is wrong with the current line. */
@@ -119,11 +138,10 @@ static const char *read_entry(struct run_outputs *outputs, struct lines *lines)
     }
     size_t rest = lines->size - name_size;
     if (name_size > 0 && rest > 0 && text[name_size] == '=') {
-        run_outputs_set(outputs, text, name_size, text + name_size + 1, rest - 1);
-        return NULL;
+        return set_once(outputs, text, name_size, text + name_size + 1, rest - 1);
     }
     if (name_size > 0 && rest > 2 && text[name_size + 1] == '<') {
-        return read_block(outputs, lines, name_size) ? NULL : "begins a value whose last line is missing";
+        return read_block(outputs, lines, name_size);
     }
     return "is not name=value; for several lines write name<<END, the lines, and END";
 }

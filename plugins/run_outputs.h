@@ -30,7 +30,8 @@ void run_outputs_deinit(struct run_outputs *outputs); /* accepts a zeroed one */
  * host then fails the attempt. Cuts a value behind the size that the host refuses. */
 void run_outputs_set(struct run_outputs *outputs, const char *name, size_t name_size, const char *value, size_t size);
 /* Reads the file $CHRONOS_OUTPUTS: lines "name=value", and "name<<END" before several lines that end at the line "END".
- * Accepts a byte order mark, CRLF and empty lines. False: `problem` says what is wrong, without a value. */
+ * Accepts a byte order mark, CRLF and empty lines, and a name twice with one value. False: `problem` says what is
+ * wrong, without a value. */
 bool run_outputs_read(struct run_outputs *outputs, const char *text, size_t size, char problem[OUTPUTS_PROBLEM_SIZE]);
 /* Sets the attributes of the result, which borrows them. */
 void run_outputs_give(const struct run_outputs *outputs, struct chronos_result *result);

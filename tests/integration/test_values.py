@@ -115,10 +115,11 @@ class ValuesTest(TestCase):
         self.assertIn("command: a parameter or output here", self.failure(command))
 
     def test_the_file_of_outputs(self):
-        run = self.written("\ufeffa=old\r\n\nother=1\na=x=<<y\r\nb<<E\n1\n\nE \nE\nc=", outputs=["a", "b", "c"])
+        run = self.written("\ufeffa=x=<<y\r\n\nother=1\na=x=<<y\r\nb<<E\n1\n\nE \nE\nc=", outputs=["a", "b", "c"])
         self.assertEqual(run["outputs"], {"a": "x=<<y", "b": "1\n\nE ", "c": ""})
         self.assertEqual(len(self.written("a=" + "x" * 16380)["outputs"]["a"]), 16380)
         for text, words in (("b=1", "output a is missing"), ("a=1\nrest", "line 2 of $CHRONOS_OUTPUTS"), ("a<<E\n1", "last line is missing"),
+                            ("a=1\nA=2", "line 2 of $CHRONOS_OUTPUTS gives an output a second"), ("a=1\na<<E\n2\nE", "second, different value"),
                             ("a=" + "x" * 16381, "larger than 16 KiB"), ("a=1" + "\n" * 65534, "larger than 64 KiB")):
             self.assertIn(words, self.failure(self.written(text)))
 
