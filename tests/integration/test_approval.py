@@ -234,7 +234,7 @@ class Approval(CtlCase):
         self.make("load", approval={"timeout": "4h"})
         self.assertIn("no run of job", self.run_ctl("ann", "run", "approve", "load", code=NOT_FOUND))
         first, second = (self.post("bob", "jobs/load/trigger")["id"] for _ in range(2))
-        self.assertRegex(self.run_ctl("ann", "run", "approvals"), rf"{first} +load .* bob +operator .* approve, refuse\n{second}")
+        self.assertRegex(self.run_ctl("ann", "run", "approvals"), rf"{first} +load .* bob +operator .* approve, refuse +-\n{second}")
         self.assertRegex(self.run_ctl("ann", "status"), rf"Approval: load asked .*; chronosctl run approve {first}\n")
         self.assertIn("waiting for the role operator until", self.run_ctl("ann", "run", "get", first))
         self.assertIn("several runs", self.run_ctl("ann", "run", "approve", "load", code=REFUSED))

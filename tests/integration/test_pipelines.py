@@ -33,7 +33,7 @@ class Pipelines(CtlCase):
         return super().ctl(*words, environment={"CHRONOS_TOKEN": ROOT_TOKEN}, **more)
 
     def add(self, name, *parents, then="true", **fields):
-        when = {"depends_on": list(parents)} if parents else {"schedule": "@manually"}
+        when = {"depends_on": list(parents)} if parents else {"schedule": fields.pop("schedule", "@manually")}
         command = f"cd {self.folder}; while [ -e {name}.hold ]; do sleep 0.02; done; [ ! -e {name}.fail ] && {then}"
         self.jobs.append(self.node.create(name=name, command=command, **when, **fields)["id"])
 
@@ -227,13 +227,14 @@ class Pipelines(CtlCase):
             with self.subTest(body=str(body)[:80]):
                 self.api("POST", f"/rounds/{first}/resume", body, 422)
         self.assertEqual(self.round(first)["resumes"], 0)
-        self.assertIn("--mark-done", self.err("round", "resume", first, "--with-output", "left.x=1", code=USAGE))
+        self.assertIn("JOB.NAME=VALUE", self.err("round", "resume", first, "--with-output", "x=1", code=USAGE))
+        self.assertRegex(self.err("round", "resume", first, "--from", "last", code=REFUSED), "its parent left failed.*--mark-done")
         self.assertIn("has no round", self.err("round", "get", "alone", code=NOT_FOUND))
         self.set()
         self.assertIn("no step", self.err("round", "resume", self.run_round()["id"], code=REFUSED))
 
     def test_a_single_run_is_a_round(self):
-        self.add("alone")
+        self.add("alone", outputs=["o"], then='echo o=1 >>"$CHRONOS_OUTPUTS"')
         self.set("alone.hold")
         first = self.node.trigger("alone")["id"]
         self.await_states(first, alone="running")
@@ -242,6 +243,7 @@ class Pipelines(CtlCase):
         self.set()
         self.assertIn("1 step: 1 success", self.out("round", "resume", "alone", "--wait"))
         self.assertEqual(self.listed("job=alone"), [first])
+        self.assertEqual(self.run_round("alone")["steps"][0]["outputs"], {"o": "1"})
 
     def test_resume_of_steps_on_all_nodes(self):
         self.add("top", placement="all", params={"p": {"default": "eu"}})
@@ -269,6 +271,110 @@ class Pipelines(CtlCase):
             self.out("run", verb, gate["execution_id"])
             self.assertEqual(self.ended(first)["status"], status)
             self.api("POST", f"/rounds/{first}/resume", None, 202 if verb == "refuse" else 409)
+
+    def test_approved_rounds_wait_for_each_other(self):
+        self.add("top", params={"p": {"default": "eu"}})
+        self.add("side", "top", concurrency="allow")
+        self.add("gate", "top", approval=True)
+        self.add("last", "side", "gate")
+        self.set("last.hold")
+        rounds = []
+        for body in ({}, {"config": {"command": "true"}}):
+            rounds.append(self.node.trigger("top", **body)["id"])
+            self.await_states(rounds[-1], side="success", gate="pending")
+        self.node.trigger("gate", config={"command": "true"}, params={"p": "us"}, dependents=False)
+        self.assertRegex(self.out("run", "approvals"), r"p=eu\n.*p=eu\n.*\(with --config\) p=us\n")
+        for one, status in zip(rounds, ("running", "pending")):
+            self.out("run", "approve", self.round(one)["steps"][2]["execution_id"])
+            wait_for(lambda: (last := self.round(one)["steps"][3]).get("execution_id") and last["status"] == status, status)
+        self.set()
+        self.assertEqual([self.ended(one)["status"] for one in rounds], ["success"] * 2)
+
+    def test_other_parameters_wait_and_the_defaults_overlap(self):
+        self.add("top", params={"p": {"default": "eu"}})
+        self.add("last", "top")
+        for held in ("top", "last"):
+            self.set(f"{held}.hold")
+            first = self.node.trigger("top")["id"]
+            self.await_states(first, **{held: "running"})
+            same = self.run_round(params={"p": "eu"})
+            self.assertEqual(same["status"], "skipped")
+            self.assertIn(f"round resume {same['id']}", self.out("round", "get", same["id"]))
+            other = self.node.trigger("top", params={"p": "us"})["id"]
+            wait_for(lambda: any(step["reason"] == "waiting" for step in self.round(other)["steps"]), "it to wait")
+            self.set()
+            self.assertEqual([self.ended(one)["status"] for one in (first, other)], ["success"] * 2)
+
+    def test_a_repaired_run_is_not_replayed_by_accident(self):
+        self.add("top")
+        self.add("last", "top")
+        for repair, words in (((), "repaired at 2"), (("--mark-done", "last"), "marked as done at 2"), (None, "repaired at 2")):
+            self.set("last.fail")
+            done = self.run_round()
+            failed = done["steps"][1]["execution_id"]
+            self.set()
+            if repair is None:
+                self.assertNotIn("warnings", self.api("POST", f"/executions/{failed}/replay", None, 202))
+                self.ended(done["id"])
+                self.assertIn(words, self.api("POST", f"/executions/{failed}/replay", None, 202)["warnings"][0])
+                continue
+            self.out("round", "resume", done["id"], *repair, "--wait")
+            self.assertRegex(self.err("run", "replay", failed, code=REFUSED), words + ".*--force")
+            self.out("run", "replay", failed, "--force", "--wait")
+
+    def test_a_backfill_minds_parameters_and_names_failed_rounds(self):
+        self.add("top", schedule="0 0 1 1 *", params={"p": {"default": "eu"}})
+        self.add("last", "top")
+        span = {"from": "2020-01-01T00:00:00Z", "to": "2021-06-01T00:00:00Z"}
+
+        def preview(**more):
+            answer = self.api("POST", "/jobs/top/backfill?dry_run=true", {**span, **more})
+            return answer["total"], answer.get("failed_rounds", [])
+        self.set("last.fail")
+        self.api("POST", "/jobs/top/backfill", {**span, "params": {"p": "us"}}, 202)
+        failed = wait_for(lambda: len(ids := self.listed("job=top&status=failed")) == 2 and ids[::-1], "two failed rounds")
+        self.assertEqual([preview(), preview(params={"p": "eu"}), preview(params={"p": "us"})], [(2, []), (2, []), (0, failed)])
+        self.assertIn("round resume " + " ".join(failed), self.ctl("job", "backfill", "top", "--from", span["from"], "--to", span["to"], "-p", "p=us")[1])
+        self.set()
+        self.assertEqual(self.out("round", "resume", *failed, "--wait").count("2 steps: 2 success"), 2)
+        self.assertEqual(preview(params={"p": "us"}), (0, []))
+
+    def test_steps_of_deleted_jobs(self):
+        self.add("top")
+        self.add("middle", "top")
+        self.add("last", "middle")
+        self.set("middle.fail")
+        first, second = self.run_round()["id"], self.run_round(config={"command": "true"})["id"]
+        self.node.delete("/api/v1/jobs/last")
+        self.set()
+        self.assertRegex(self.out("round", "resume", first, "--wait"), "last +not_planned +the job is deleted")
+        self.node.delete("/api/v1/jobs/middle")
+        self.assertNotIn("round resume", self.out("round", "get", second))
+        self.assertIn("middle was deleted", self.err("round", "resume", second, code=REFUSED))
+
+    def test_a_resume_gives_an_output_that_the_round_lacks(self):
+        self.add("top", outputs=["old"], then='printf "old=1\nnew=2" >>"$CHRONOS_OUTPUTS"')
+        self.add("last", "top", then='printf %s "$O"')
+        self.set("last.fail")
+        first = self.run_round()["id"]
+        self.set()
+        self.api("PATCH", "/jobs/top", {"outputs": ["old", "new"]})
+        self.api("PATCH", "/jobs/last", {"config": {"env": {"O": "${output:top.old} ${output:top.new}"}}})
+        self.run_round()
+        self.assertRegex(self.out("round", "resume", first, "--dry-run"), "last +runs now .*succeeded for a later time; would fail without --with-output top.new=VALUE\n")
+        self.assertNotIn("would fail", self.out("round", "resume", first, "--dry-run", "--with-output", "top.new=x"))
+        for body in ({"outputs": {"top.old": "x"}}, {"outputs": {"top.other": "x"}}, {"outputs": {"new": "x"}}, {"outputs": []}, {"outputs": {"top.new": "x"}, "from": ["top"]}):
+            self.api("POST", f"/rounds/{first}/resume", body, 422)
+        self.out("round", "resume", first, "--with-output", "top.new=x", "--wait")
+        self.assertEqual(self.node.executions("last")[0]["output"], "1 x")
+
+    def test_a_step_that_a_resume_leaves_out_names_its_earlier_run(self):
+        self.add("top", then="{ [ ! -e nothing ] || exit 3; }", skip_exit_codes=[3])
+        self.add("last", "top")
+        done = self.run_round()
+        self.set("nothing")
+        for _ in range(2):
+            self.assertIn(f"ran before the resume: {done['steps'][1]['execution_id']}", self.out("round", "resume", done["id"], "--from", "top", "--wait"))
 
     # --- other views ---
 

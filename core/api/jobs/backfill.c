@@ -20,7 +20,7 @@
 #include "job/field_errors.h"
 #include "job/given.h"
 #include "job/read_member.h"
-#include "state/rows/values.h"
+#include "state/rounds/read.h"
 
 #define BACKFILL_ID_PREFIX "backfill_"
 
@@ -28,6 +28,7 @@ enum {
     COUNTED_MAX = 1000000,                              /* slots that a refusal counts */
     BACKFILL_ROW_MAX = 1024 + 6 * RUN_PARAMS_BYTES_MAX, /* as JSON, with escapes */
     SERIAL_SIZE = 8,
+    FAILED_ROUNDS_SHOWN = 50,
 };
 
 static const char no_backfill[] = "the job has no such backfill; a backfill is deleted when its last run has ended";
@@ -45,6 +46,13 @@ struct filling {
     cJSON *body; /* if it has "params" */
     /* written on the thread pool: */
     struct given_values given;
+    struct buffer defaults, wanted; /* parameters: of the job, and of the new runs */
+    bool has_other_params;          /* than the defaults */
+    struct failed_round {
+        struct id id;
+        int64_t slot_ms;
+    } failed[FAILED_ROUNDS_SHOWN]; /* of slots that are left out; the newest first */
+    uint32_t failed_count;
     struct id job_id, id;
     int64_t total, left;          /* slots of the schedule; those that get a run */
     struct buffer left_out, text; /* text: the answer to a preview */
@@ -55,6 +63,8 @@ static void filling_free(void *data)
     struct filling *filling = data;
     cJSON_Delete(filling->body);
     given_deinit(&filling->given);
+    buffer_deinit(&filling->defaults);
+    buffer_deinit(&filling->wanted);
     buffer_deinit(&filling->left_out);
     buffer_deinit(&filling->text);
     free(filling);
@@ -137,8 +147,90 @@ static enum status add_done(struct done_slots *done, int64_t slot_ms, struct err
     return STATUS_OK;
 }
 
-/* Slots with a successful run, or with one that has not ended. */
-static enum status find_done(const struct timetable *timetable, struct done_slots *done, struct error *err)
+static void sort_done(struct done_slots *done)
+{
+    if (done->count > 0)
+        qsort(done->times, done->count, sizeof *done->times, compare_times);
+}
+
+static enum status find_wanted(struct filling *filling, const struct timetable *timetable, struct error *err)
+{
+    struct job_spec spec;
+    const enum status status = state_get_spec(timetable->view, timetable->spec.serial, &spec, err);
+    if (status != STATUS_OK)
+        return status;
+    buffer_init(&filling->defaults, ENTRY_SIZE_MAX);
+    buffer_init(&filling->wanted, ENTRY_SIZE_MAX);
+    buffer_append(&filling->defaults, spec.rules.params.data, spec.rules.params.size);
+    values_merge(buffer_bytes(&filling->given.params), spec.rules.params, &filling->wanted);
+    filling->has_other_params = !values_include(spec.rules.params, buffer_bytes(&filling->given.params));
+    return filling->defaults.failed == STATUS_OK && filling->wanted.failed == STATUS_OK
+               ? STATUS_OK
+               : error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+/* A run from before a parameter was declared counts as having its default. */
+static bool has_wanted(const struct filling *filling, struct bytes params)
+{
+    struct value had;
+    for (struct value at = {.name = NULL}; values_next(buffer_bytes(&filling->wanted), &at);)
+        if (!(values_find(params, at.name, &had) || values_find(buffer_bytes(&filling->defaults), at.name, &had)) ||
+            strcmp(had.text, at.text) != 0)
+            return false;
+    return true;
+}
+
+/* Keeps the slot in `failed` instead of `done` if a later step of its round did not succeed. */
+static enum status add_success(struct filling *filling, struct state_view *view, struct failed_round run,
+                               struct done_slots *done, struct error *err)
+{
+    struct round_row round;
+    const bool matters = !filling->no_dependents && filling->failed_count < FAILED_ROUNDS_SHOWN &&
+                         run.slot_ms >= filling->from_ms && run.slot_ms <= filling->to_ms;
+    const enum status status = matters ? state_get_round(view, &run.id, &round, err) : STATUS_NOT_FOUND;
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+        return status;
+    if (status != STATUS_OK || (round_status(&round) != RUN_FAILED && round_status(&round) != RUN_CANCELLED))
+        return add_done(done, run.slot_ms, err);
+    for (uint32_t i = 0; i < filling->failed_count; i++)
+        if (filling->failed[i].slot_ms == run.slot_ms)
+            return STATUS_OK;
+    filling->failed[filling->failed_count++] = run;
+    return STATUS_OK;
+}
+
+/* Drops the failed rounds whose slots have a better one. The slots of the others count as done, too. */
+static enum status settle_failed(struct filling *filling, struct done_slots *done, struct error *err)
+{
+    enum status status = STATUS_OK;
+    uint32_t kept = 0;
+    sort_done(done);
+    for (uint32_t i = 0; i < filling->failed_count; i++)
+        if (!done_slots_have(done, filling->failed[i].slot_ms))
+            filling->failed[kept++] = filling->failed[i];
+    filling->failed_count = kept;
+    for (uint32_t i = 0; i < kept && status == STATUS_OK; i++)
+        status = add_done(done, filling->failed[i].slot_ms, err);
+    return status;
+}
+
+static void write_failed(struct json_writer *w, const struct filling *filling)
+{
+    char text[ID_TEXT_SIZE];
+    if (filling == NULL || filling->failed_count == 0)
+        return;
+    json_key(w, "failed_rounds");
+    json_array_begin(w);
+    for (uint32_t i = filling->failed_count; i > 0; i--) {
+        id_format(EXECUTION_ID_PREFIX, &filling->failed[i - 1].id, text);
+        json_string(w, text);
+    }
+    json_array_end(w);
+}
+
+/* Slots with a run that has the wanted parameters, and has succeeded or not ended. */
+static enum status find_done(struct filling *filling, const struct timetable *timetable, struct done_slots *done,
+                             struct error *err)
 {
     static _Thread_local struct open_run open;
     struct execution_row ended;
@@ -147,20 +239,20 @@ static enum status find_done(const struct timetable *timetable, struct done_slot
     while (status == STATUS_OK && !id_is_zero(&at)) {
         status = state_get_open(timetable->view, &at, &open, err);
         if (status == STATUS_OK) {
-            status = add_done(done, open.scheduled_ms, err);
+            status = has_wanted(filling, open.extras.params) ? add_done(done, open.scheduled_ms, err) : STATUS_OK;
             at = open.previous;
         } else if (status == STATUS_NOT_FOUND) {
             status = state_get_execution(timetable->view, &at, &ended, err);
             if (status != STATUS_OK)
                 break;
+            const struct failed_round run = {id_is_zero(&ended.round) ? at : ended.round, ended.scheduled_ms};
             at = ended.previous;
-            if (ended.status == RUN_SUCCESS)
-                status = add_done(done, ended.scheduled_ms, err);
+            if (ended.status == RUN_SUCCESS && has_wanted(filling, ended.params))
+                status = add_success(filling, timetable->view, run, done, err);
         }
     }
-    if (done->count > 0)
-        qsort(done->times, done->count, sizeof *done->times, compare_times);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* retention has deleted the rest */
+    /* NOT_FOUND: retention has deleted the rest */
+    return status == STATUS_OK || status == STATUS_NOT_FOUND ? settle_failed(filling, done, err) : status;
 }
 
 /* Adds the slots that autonomous hosts have done. Most of them have no run. */
@@ -243,10 +335,13 @@ static enum status find_slots(struct filling *filling, struct state_view *view, 
         status = era_compile(&timetable, newest, err);
     if (status == STATUS_OK)
         status = era_calendars_open(&timetable, newest, &calendars, err);
+    if (status == STATUS_OK)
+        status = find_wanted(filling, &timetable, err);
     if (status == STATUS_OK && !filling->with_done)
+        status = find_done(filling, &timetable, &done, err);
+    if (status == STATUS_OK && !filling->with_done && !filling->has_other_params)
         status = find_reported(filling, &timetable, newest, &done, err);
-    if (status == STATUS_OK && !filling->with_done)
-        status = find_done(&timetable, &done, err);
+    sort_done(&done);
     if (status == STATUS_OK)
         status = walk_slots(filling, newest, &calendars, &done, list, err);
     free(done.times);
@@ -265,6 +360,7 @@ static enum status list_slots(struct filling *filling, struct state_view *view, 
     json_array_end(&w);
     json_member_int(&w, "total", filling->left);
     json_member_int(&w, "left_out", filling->total - filling->left);
+    write_failed(&w, filling);
     json_object_end(&w);
     return status;
 }
@@ -315,7 +411,9 @@ static void write_stop(struct json_writer *w, const struct backfill_row *row)
     json_object_end(w);
 }
 
-static void write_backfill(struct json_writer *w, const struct id *id, const struct backfill_row *row)
+/* `begun` NULL: it is not the answer to its request. */
+static void write_backfill(struct json_writer *w, const struct id *id, const struct backfill_row *row,
+                           const struct filling *begun)
 {
     char text[ID_TEXT_SIZE];
     id_format(BACKFILL_ID_PREFIX, id, text);
@@ -330,6 +428,7 @@ static void write_backfill(struct json_writer *w, const struct id *id, const str
     json_member_int(w, "ended", row->ended);
     json_member_int(w, "failed", row->failed);
     values_write(w, "params", row->params);
+    write_failed(w, begun);
     if (row->stopped_ms != 0)
         write_stop(w, row);
     json_object_end(w);
@@ -343,7 +442,7 @@ static struct backfill_row row_of(const struct filling *filling)
                                  .total = filling->total,
                                  .cursor_ms = filling->from_ms - 1,
                                  .no_dependents = filling->no_dependents,
-                                 .with_done = filling->with_done && filling->is_on_hosts,
+                                 .with_done = (filling->with_done || filling->has_other_params) && filling->is_on_hosts,
                                  .most_active = filling->most_active,
                                  .params = buffer_bytes(&filling->given.params),
                                  .left_out = buffer_bytes(&filling->left_out)};
@@ -362,7 +461,7 @@ static void answer_begun(struct operation *operation, int status, const struct i
         struct backfill_row row = row_of(filling);
         struct json_writer w = json_writer_on(&body);
         row.created_ms = cluster_wall_ms(operation->api->config.cluster);
-        write_backfill(&w, id, &row);
+        write_backfill(&w, id, &row, filling);
     }
     answer_json(operation->api, operation->token, status, &body, is_repeated ? idempotency_replayed : NULL);
     operation_end(operation);
@@ -562,7 +661,7 @@ static bool write_row(void *arg, struct bytes key, struct bytes bytes)
     memcpy(id.bytes, (const uint8_t *)key.data + SERIAL_SIZE, sizeof id.bytes);
     list->status = backfill_row_decode(bytes, &row, list->err);
     if (list->status == STATUS_OK)
-        write_backfill(&list->w, &id, &row);
+        write_backfill(&list->w, &id, &row, NULL);
     list->count++;
     return list->status == STATUS_OK && !list->is_one;
 }

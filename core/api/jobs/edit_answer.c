@@ -143,6 +143,8 @@ static enum status write_run(const struct edit *edit, struct state_view *view, s
     enum status status = execution_write(view, &edit->execution, body, err);
     if (status == STATUS_OK)
         append_executions(edit, body);
+    if (status == STATUS_OK && edit->kind == EDIT_REPLAY && !job_warnings_empty(&edit->warnings))
+        job_warnings_append(&edit->warnings, body);
     if (status == STATUS_NOT_FOUND && edit->is_replay) { /* retention has deleted the run */
         answer_write_id(EXECUTION_ID_PREFIX, &edit->execution, body);
         status = STATUS_OK;

@@ -913,6 +913,26 @@ static void propose_replay(struct edit *edit, const struct job_replay *old, stru
     propose(edit, command, next);
 }
 
+/* Without a resume it only warns: released clients may replay any run several times. */
+static enum status check_repair(struct edit *edit, struct state_view *view, const struct job_replay *old,
+                                struct error *err)
+{
+    struct error repair;
+    bool is_resumed = false;
+    const enum status status = job_replay_check_repair(view, old, &is_resumed, &repair);
+    job_warnings_deinit(&edit->warnings);
+    job_warnings_init(&edit->warnings);
+    if (status == STATUS_OK || edit->force)
+        return STATUS_OK;
+    if (status != STATUS_CONFLICT)
+        return error_set(err, status, "%s", repair.message);
+    if (is_resumed)
+        return error_set(err, status, "%s; a replay would do its work again, so it needs force (--force)",
+                         repair.message);
+    job_warnings_add(&edit->warnings, "", "%s; the replay does its work again", repair.message);
+    return STATUS_OK;
+}
+
 static void build_replay(struct edit *edit, struct edit_next *next)
 {
     struct error *err = &next->refusal.err;
@@ -929,6 +949,8 @@ static void build_replay(struct edit *edit, struct edit_next *next)
                      : execution_missing(&edit->old_run, err);
         if (status == STATUS_OK && edit->only_failed_hosts &&
             (status = job_replay_keep_failed(&view, &edit->old_run, &old, err)) != STATUS_OK)
+            job_replay_deinit(&old);
+        if (status == STATUS_OK && (status = check_repair(edit, &view, &old, err)) != STATUS_OK)
             job_replay_deinit(&old);
         state_view_end(&view);
     }

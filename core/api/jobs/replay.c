@@ -3,11 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "history/run_json.h"
 #include "job/hosts.h"
 #include "job/masks.h"
 #include "state/hosts/read.h"
-#include "state/rows/values.h"
+#include "state/rounds/read.h"
 #include "execute/params.h"
 #include "state/calls/calls.h"
 
@@ -65,6 +66,7 @@ static enum status read_run(struct state_view *view, const struct id *run, struc
     if (row.trigger == TRIGGER_NOTIFICATION)
         return error_set(err, STATUS_CONFLICT, "a notification cannot be replayed");
     ret->serial = row.serial;
+    ret->has_succeeded = row.status == RUN_SUCCESS;
     ret->cause.scheduled_ms = row.scheduled_ms;
     ret->round = id_is_zero(&row.round) ? *run : row.round;
     buffer_clear(overrides);
@@ -185,6 +187,25 @@ enum status job_replay_keep_failed(struct state_view *view, const struct id *run
                          "only a job with \"all\" in placement can repeat a run on its failed hosts");
     replay->cause.failed_hosts_of = *run;
     return check_not_repeated(view, run, replay->serial, err);
+}
+
+enum status job_replay_check_repair(struct state_view *view, const struct job_replay *replay, bool *ret_is_resumed,
+                                    struct error *err)
+{
+    char when[TIME_TEXT_SIZE];
+    struct round_row round;
+    struct step_row step;
+    enum status status = replay->has_succeeded ? STATUS_NOT_FOUND : state_get_round(view, &replay->round, &round, err);
+    *ret_is_resumed = status == STATUS_OK && round.resumes > 0;
+    if (status != STATUS_OK || (status = state_get_step(view, &replay->round, replay->serial, &step, err)) != STATUS_OK)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    if (*ret_is_resumed && !step_has_result(&step))
+        return error_set(err, STATUS_CONFLICT, "a resume is repeating the step of this run");
+    if (round.restarts == 0 || step_status(&step) != RUN_SUCCESS)
+        return STATUS_OK;
+    time_format(step.completed_ms, when);
+    return error_set(err, STATUS_CONFLICT, "the step of this run was %s at %s",
+                     step.end.reason == REASON_MARKED_DONE ? "marked as done" : "repaired", when);
 }
 
 void job_replay_deinit(struct job_replay *replay)

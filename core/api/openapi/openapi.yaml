@@ -1329,6 +1329,7 @@ types:
     ended?: integer
     failed?: integer - runs that ended without success
     params?: map of any
+    failed_rounds?: list of ExecutionId - as in BackfillPreview; only when it begins
     stopped?: BackfillStop - it starts no more runs
   BackfillStop:
     reason: Reason
@@ -1342,6 +1343,7 @@ types:
     slots: list of time
     total: integer
     left_out: integer
+    failed_rounds?: list of ExecutionId - of times that are left out although a later step failed; at most 50
 
   # --- calls ---
   NewCall:
@@ -1429,6 +1431,7 @@ types:
   StartedExecution:
     like: Execution
     executions?: list of ExecutionId - with placement all, the runs on all nodes
+    warnings?: list of text - of a replay
   RunApproval:
     state: waiting|approved|refused|timed_out|withdrawn - withdrawn if the run ended without a decision
     role: Role - the least one that may decide
@@ -1445,6 +1448,7 @@ types:
     like: Execution
     can_approve: boolean - for the caller
     can_refuse: boolean
+    has_own_config: boolean - its trigger has replaced options of the job
   ApprovalPage:
     approvals: list of WaitingExecution
     next_cursor: text or null
@@ -1465,9 +1469,10 @@ types:
     text: text
   Replay:
     hosts?: only failed - only on the hosts that did not succeed
-    force?: boolean - true ignores concurrency
+    force?: boolean - true ignores concurrency, and that a resume has repaired the run
     dependents?: boolean - false starts no dependent jobs after this run
   ReplayPreview:
+    warnings?: list of text
     params?: map of any
     job_id: JobId
     job_name: text
@@ -1495,6 +1500,7 @@ types:
     counts: StepCounts
     resumes: integer
     lost_parts: boolean - retention has deleted some of it
+    can_resume?: boolean - a resume without a body would repeat steps; not in lists
     steps?: list of Step - parents come first
     is_truncated?: boolean - steps, edges or outputs are left out
   StepCounts: map of integer - steps, by StepStatus
@@ -1519,6 +1525,7 @@ types:
     attempts?: integer
     outputs?: map of any
     error?: text
+    earlier_execution_id?: ExecutionId - its run before a resume that has left it out
     marked_done?: boolean
     is_critical?: boolean - it decided the total time
   Pipeline:
@@ -1531,6 +1538,7 @@ types:
   Resume:
     from?: list of text - jobs to repeat; default all failed and cancelled steps
     mark_done?: list of StepMark
+    outputs?: map of any - by JOB.NAME; those that the round lacks, of steps that keep their results
     comment?: text - for the audit log
   StepMark:
     job: text
@@ -1542,6 +1550,8 @@ types:
     like: StepJob
     action: run|mark_done|follow|keep
     changed: boolean - the job was edited since its run
+    has_newer_success?: boolean - the job has succeeded for a later time
+    missing_outputs?: list of text - each JOB.NAME that the step needs and the round will lack
 
   # --- hosts ---
   Host:

@@ -74,6 +74,8 @@ static enum status check_marks(const struct round_change *change, struct round_r
     bool has_asked = false;
     enum status status = state_round_was_asked_by(r->view, &r->round, change->caller.name, &has_asked, r->err);
     for (uint32_t i = 0; i < request->mark_count && status == STATUS_OK; i++) {
+        if (request->marks[i].is_kept)
+            continue;
         if ((status = state_get_spec(r->view, request->marks[i].serial, &spec, r->err)) != STATUS_OK) {
             status = status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the job is deleted */
             continue;
@@ -104,7 +106,7 @@ static enum status prepare_resume(struct round_change *change, struct round_read
     if (status == STATUS_OK)
         status = check_marks(change, r);
     if (status == STATUS_OK && change->is_dry)
-        status = round_write_plan(r, graph, &plan, &w);
+        status = round_write_plan(r, graph, &change->body.request, &plan, &w);
     else if (status == STATUS_OK)
         round_resume_encode(&r->round, &change->body.request, &plan, &change->command);
     resume_plan_deinit(&plan);

@@ -59,12 +59,53 @@ static void read_mark(struct resume_body *body, const cJSON *json, struct round_
     const uint64_t serial = read_job(&mark, "job", field_get(&mark, "job"), r);
     buffer_init(&body->outputs[index], RUN_OUTPUTS_BYTES_MAX);
     read_outputs(&mark, serial, r, &body->outputs[index]);
-    body->marks[index] = (struct resume_mark){serial, buffer_bytes(&body->outputs[index])};
+    body->marks[index] = (struct resume_mark){.serial = serial, .outputs = buffer_bytes(&body->outputs[index])};
+}
+
+/* The entry of a step that keeps its result. It begins with the outputs that the round has. */
+static enum status find_kept(struct resume_body *body, uint64_t serial, struct round_reader *r, uint32_t *ret)
+{
+    struct bytes known;
+    for (*ret = 0; *ret < body->request.mark_count; ++*ret)
+        if (body->marks[*ret].serial == serial && body->marks[*ret].is_kept)
+            return STATUS_OK;
+    if (*ret == RESUME_MARKS_MAX)
+        return error_set(r->err, STATUS_INVALID, "a resume takes marks and outputs for %d jobs", RESUME_MARKS_MAX);
+    const enum status status = state_get_outputs(r->view, &r->round.id, serial, &known, r->err);
+    if (status != STATUS_OK)
+        return status;
+    body->marks[body->request.mark_count++] = (struct resume_mark){.serial = serial, .is_kept = true};
+    buffer_init(&body->outputs[*ret], RUN_OUTPUTS_BYTES_MAX);
+    buffer_append(&body->outputs[*ret], known.data, known.size);
+    return STATUS_OK;
+}
+
+static enum status read_given(struct resume_body *body, const cJSON *output, struct round_reader *r)
+{
+    const char *dot = strrchr(output->string, '.');
+    char job[JOB_NAME_TEXT_SIZE];
+    struct job_spec spec;
+    struct value known;
+    uint64_t serial = 0;
+    uint32_t index = 0;
+    if (dot == NULL || (size_t)(dot - output->string) >= sizeof job)
+        return error_set(r->err, STATUS_INVALID, "write JOB.NAME");
+    (void)snprintf(job, sizeof job, "%.*s", (int)(dot - output->string), output->string);
+    enum status status = round_find_job(r, job, &serial);
+    if (status != STATUS_OK || (status = find_kept(body, serial, r, &index)) != STATUS_OK ||
+        (status = state_get_spec(r->view, serial, &spec, r->err)) != STATUS_OK)
+        return status;
+    struct buffer *list = &body->outputs[index];
+    if (values_find(buffer_bytes(list), dot + 1, &known))
+        return error_set(r->err, STATUS_INVALID, "the round already has the output %s.%s", spec.name, known.name);
+    status = outputs_add(spec.rules.outputs, dot + 1, dot + 1, output, list, r->err);
+    body->marks[index].outputs = buffer_bytes(list);
+    return status;
 }
 
 void resume_body_read(struct resume_body *body, const cJSON *json, struct round_reader *r, struct field_errors *errors)
 {
-    static const char *const known[] = {"from", "mark_done", "comment", NULL};
+    static const char *const known[] = {"from", "mark_done", "outputs", "comment", NULL};
     const struct fields fields = {json, "", errors};
     body->request = (struct resume_request){.from = body->from, .marks = body->marks};
     fields_check_known(&fields, known, nothing);
@@ -72,6 +113,13 @@ void resume_body_read(struct resume_body *body, const cJSON *json, struct round_
         body->from[body->request.from_count++] = read_job(&fields, "from", job, r);
     for (const cJSON *mark = first_of_list(&fields, "mark_done", RESUME_MARKS_MAX); mark != NULL; mark = mark->next)
         read_mark(body, mark, r, errors);
+    const cJSON *outputs = field_get(&fields, "outputs");
+    if (outputs != NULL && !cJSON_IsObject(outputs))
+        field_refuse(&fields, "outputs", "must be an object: {\"JOB.NAME\": VALUE}");
+    for (const cJSON *at = cJSON_IsObject(outputs) ? outputs->child : NULL; at != NULL && errors->count == 0;
+         at = at->next)
+        if (read_given(body, at, r) != STATUS_OK)
+            field_refuse(&fields, "outputs", "%s", r->err->message);
     if (strlen(field_string(&fields, "comment", "")) > RESUME_COMMENT_MAX)
         field_refuse(&fields, "comment", "has more than %d bytes", RESUME_COMMENT_MAX);
 }

@@ -114,12 +114,13 @@ static enum status write_item(struct state_view *view, const struct open_run *ru
 {
     const bool can_refuse = approval_check_caller(&run->extras.approval, caller, false, err) == STATUS_OK,
                can_approve = approval_check_caller(&run->extras.approval, caller, true, err) == STATUS_OK;
+    const bool has_own_config = run->overrides.size > 0;
     enum status status = execution_write(view, &run->execution, out, err);
     if (status != STATUS_OK || out->failed != STATUS_OK)
         return status;
     out->size--; /* the closing brace */
-    buffer_appendf(out, ",\"can_approve\":%s,\"can_refuse\":%s}", can_approve ? "true" : "false",
-                   can_refuse ? "true" : "false");
+    buffer_appendf(out, ",\"can_approve\":%s,\"can_refuse\":%s,\"has_own_config\":%s}", can_approve ? "true" : "false",
+                   can_refuse ? "true" : "false", has_own_config ? "true" : "false");
     return STATUS_OK;
 }
 

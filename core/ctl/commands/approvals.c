@@ -8,6 +8,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/round/steps.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "state/rows/record.h"
@@ -30,9 +31,22 @@ static int get_approvals(struct invocation *invocation, const char *job, int64_t
     return code;
 }
 
+static void add_params(struct table *table, const cJSON *run)
+{
+    const cJSON *params = cJSON_GetObjectItemCaseSensitive(run, "params");
+    struct buffer text;
+    buffer_init(&text, CELL_TEXT_MAX);
+    if (member_true(run, "has_own_config"))
+        buffer_append_string(&text, params != NULL ? "(with --config) " : "(with --config)");
+    step_values_append(params, &text);
+    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
+    buffer_deinit(&text);
+}
+
 static int show_approvals(struct invocation *invocation, const cJSON *runs)
 {
-    static const char *const columns[] = {"ID", "JOB", "SCHEDULED", "TRIGGERED BY", "ROLE", "EXPIRES", "YOU CAN", NULL};
+    static const char *const columns[] = {"ID",      "JOB",        "SCHEDULED", "TRIGGERED BY", "ROLE", "EXPIRES",
+                                          "YOU CAN", "PARAMETERS", NULL};
     const cJSON *run;
     struct table table;
     table_init(&table, columns);
@@ -48,6 +62,7 @@ static int show_approvals(struct invocation *invocation, const cJSON *runs)
                    member_true(run, "can_approve")  ? "approve, refuse"
                    : member_true(run, "can_refuse") ? "refuse"
                                                     : NULL);
+        add_params(&table, run);
     }
     return invocation_table(invocation, &table);
 }

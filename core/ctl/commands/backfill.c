@@ -101,6 +101,19 @@ static int show_begun(struct invocation *invocation, const cJSON *answer)
     return EXIT_CODE_OK;
 }
 
+static void advise_failed(const cJSON *answer)
+{
+    const cJSON *round, *rounds = cJSON_GetObjectItemCaseSensitive(answer, "failed_rounds");
+    struct buffer ids;
+    buffer_init(&ids, TABLE_BYTES_MAX);
+    cJSON_ArrayForEach(round, rounds)
+        buffer_appendf(&ids, " %s", cJSON_IsString(round) ? round->valuestring : "?");
+    if (ids.size > 0)
+        complain(NULL, "times are left out whose rounds failed in a later step; to go on: chronosctl round resume%s",
+                 ids.data);
+    buffer_deinit(&ids);
+}
+
 static int send(struct invocation *invocation, const char *reference, const struct zone *zone, const cJSON *body)
 {
     bool dry_run = arguments_switch(&invocation->arguments, "dry-run", false);
@@ -118,6 +131,7 @@ static int send(struct invocation *invocation, const char *reference, const stru
         show_preview(invocation, answer, zone);
     else
         code = show_begun(invocation, answer);
+    advise_failed(answer);
     if ((member_int(answer, "left_out", 0) > 0 || member_int(answer, "total", 0) == 0) &&
         rollout_is_used(invocation, reference))
         complain(

@@ -326,11 +326,13 @@ static int run_execution_replay(struct invocation *invocation)
     if (code != EXIT_CODE_OK)
         return code;
     api_path(&path, "executions", id, dry_run ? "/replay?dry_run=true" : "/replay");
-    static const char *const bodies[2][2] = {
-        {NULL, "{\"dependents\": false}"},
-        {"{\"hosts\": \"failed\"}", "{\"hosts\": \"failed\", \"dependents\": false}"}};
-    const char *body =
-        bodies[arguments_switch(arguments, "failed-hosts", false)][arguments_switch(arguments, "no-dependents", false)];
+    char members[80], text[sizeof members + 2];
+    (void)snprintf(members, sizeof members, "%s%s%s",
+                   arguments_switch(arguments, "failed-hosts", false) ? ", \"hosts\": \"failed\"" : "",
+                   arguments_switch(arguments, "no-dependents", false) ? ", \"dependents\": false" : "",
+                   arguments_switch(arguments, "force", false) ? ", \"force\": true" : "");
+    const char *first = strchr(members, '"'), *body = first != NULL ? text : NULL;
+    (void)snprintf(text, sizeof text, "{%s}", first != NULL ? first : "");
     const struct request request = {
         .method = "POST", .path = path.data, .body = body, .repeatable = dry_run, .once = !dry_run};
     code = rest_json(invocation, NULL, &request, &answer, NULL);
@@ -339,6 +341,8 @@ static int run_execution_replay(struct invocation *invocation)
         return code;
     if (arguments_switch(arguments, "failed-hosts", false) && !arguments_switch(arguments, "no-dependents", false))
         rollout_warn_of_dependents(invocation, id);
+    if (!dry_run)
+        show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
     if (!dry_run)
         return follow_replay(invocation, id, answer);
     code = show_replay_preview(invocation, answer);
@@ -383,6 +387,7 @@ static const struct flag replay_flags[] = {
     {"dry-run", 0, FLAG_SWITCH, NULL, "show what would run, start nothing"},
     {"failed-hosts", 0, FLAG_SWITCH, NULL,
      "only on hosts that are failed, unknown, cancelled, missed, drained or stopped"},
+    {"force", 0, FLAG_SWITCH, NULL, "run even if a resume has repaired the run, or the job's concurrency forbids it"},
     NO_DEPENDENTS_FLAG,
     WAIT_FLAG,
     ROUND_FLAG,

@@ -39,8 +39,8 @@ must_use enum status round_write(struct round_reader *r, struct json_writer *w);
 /* Writes `round` for a list, after round_survey. */
 must_use enum status round_write_brief(struct round_reader *r, bool with_steps, struct json_writer *w);
 /* Writes what a resume would do. `graph` has the steps of the round and of the plan, and is not sorted yet. */
-must_use enum status round_write_plan(struct round_reader *r, struct graph *graph, const struct resume_plan *plan,
-                                      struct json_writer *w);
+must_use enum status round_write_plan(struct round_reader *r, struct graph *graph, const struct resume_request *request,
+                                      const struct resume_plan *plan, struct json_writer *w);
 /* Writes all jobs that dependencies connect to this one. Needs no `round`. */
 must_use enum status pipeline_write(struct round_reader *r, uint64_t serial, struct json_writer *w);
 

@@ -1,7 +1,11 @@
 /* The JSON of round.h. */
 #include "history/rounds/round.h"
 
+#include <stdio.h>
+
+#include "base/value_reference.h"
 #include "job/scope.h"
+#include "state/rows/members.h"
 #include "state/selection.h"
 
 void round_write_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id)
@@ -113,6 +117,20 @@ static struct shown_job begin_step(struct round_reader *r, uint64_t serial, cons
     return job;
 }
 
+/* A round without rows has them only in its run. */
+static enum status write_outputs_of_run(struct round_reader *r, struct json_writer *w)
+{
+    struct execution_row run;
+    const enum status status = state_get_execution(r->view, &r->round.id, &run, r->err);
+    cJSON *outputs = status == STATUS_OK ? document_member_parse(run.json, "outputs") : NULL;
+    if (outputs != NULL) {
+        json_key(w, "outputs");
+        json_tree(w, outputs);
+    }
+    cJSON_Delete(outputs);
+    return status;
+}
+
 static enum status write_result(struct round_reader *r, struct graph *graph, uint64_t serial,
                                 const struct step_row *row, struct json_writer *w)
 {
@@ -121,8 +139,12 @@ static enum status write_result(struct round_reader *r, struct graph *graph, uin
         round_write_id(w, "execution_id", EXECUTION_ID_PREFIX, &row->execution);
     if (row->error[0] != '\0')
         json_member_string(w, "error", row->error);
+    if (step_status(row) == STEP_NOT_PLANNED && id_is_zero(&row->execution) && !id_is_zero(&row->newest_run))
+        round_write_id(w, "earlier_execution_id", EXECUTION_ID_PREFIX, &row->newest_run);
     if (row->end.status != RUN_SUCCESS)
         return STATUS_OK;
+    if (r->round.is_single)
+        return write_outputs_of_run(r, w);
     const enum status status = state_get_outputs(r->view, &r->round.id, serial, &outputs, r->err);
     if (w->out->size < ROUND_OUTPUTS_SHOWN)
         values_write(w, "outputs", outputs);
@@ -157,9 +179,24 @@ static enum status write_step(struct round_reader *r, struct graph *graph, const
     return status;
 }
 
+static bool can_resume(const struct round_reader *r)
+{
+    const int64_t *counts = r->counts;
+    struct resume_plan plan = {.count = 0};
+    struct error ignored; /* a resume reports it */
+    int64_t broken = 0;
+    for (int status = 0; status < RUN_STATUS_COUNT; status++)
+        broken += status != RUN_PENDING && status != RUN_RUNNING && status != RUN_SUCCESS ? counts[status] : 0;
+    const bool works = broken > 0 && resume_plan_init(&plan, r->view, &r->round, &(struct resume_request){.from = NULL},
+                                                      &ignored) == STATUS_OK;
+    resume_plan_deinit(&plan);
+    return works;
+}
+
 static enum status write_graph(struct round_reader *r, struct graph *graph, struct json_writer *w)
 {
     enum status status = begin_round(r, w);
+    write_flag(w, "can_resume", can_resume(r));
     graph_mark_critical(graph);
     begin_steps(w);
     for (uint32_t i = 0; i < graph->count && status == STATUS_OK; i++)
@@ -204,8 +241,53 @@ enum status round_write_brief(struct round_reader *r, bool with_steps, struct js
 
 /* --- graphs without results --- */
 
-enum status round_write_plan(struct round_reader *r, struct graph *graph, const struct resume_plan *plan,
-                             struct json_writer *w)
+/* Whether the round will lack this output of the job. One that is repeated gives its outputs or fails. */
+static bool will_lack(struct round_reader *r, const struct resume_request *request, const struct resume_plan *plan,
+                      uint64_t serial, const char *name)
+{
+    const struct resume_step *step = resume_plan_find(plan, serial);
+    struct bytes outputs;
+    struct value value;
+    struct error ignored; /* the run reports a damaged row */
+    for (uint32_t i = 0; i < request->mark_count; i++)
+        if (request->marks[i].serial == serial)
+            return !values_find(request->marks[i].outputs, name, &value);
+    return (step == NULL || step->action == RESUME_KEEP) &&
+           state_get_outputs(r->view, &r->round.id, serial, &outputs, &ignored) == STATUS_OK &&
+           !values_find(outputs, name, &value);
+}
+
+static void write_missing(struct round_reader *r, const struct resume_request *request, const struct resume_plan *plan,
+                          uint64_t serial, struct json_writer *w)
+{
+    char text[JOB_NAME_TEXT_SIZE + 1 + VALUE_REFERENCE_NAME_MAX];
+    struct job_spec spec;
+    struct job_row job;
+    struct buffer uses;
+    struct error ignored; /* likewise */
+    struct id id;
+    if (state_get_spec(r->view, serial, &spec, &ignored) != STATUS_OK || spec.rules.value_uses.size == 0)
+        return;
+    buffer_init(&uses, ENTRY_SIZE_MAX);
+    buffer_append(&uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
+    json_key(w, "missing_outputs");
+    json_array_begin(w);
+    for (const char *use = NULL; (use = texts_next(texts_of(&uses), use)) != NULL;) {
+        const char *dot = strrchr(use, '.');
+        if (dot == NULL || !id_parse(JOB_ID_PREFIX, use, (size_t)(dot - use), &id) ||
+            state_get_job(r->view, &id, &job, &ignored) != STATUS_OK || !scope_has_job(r->view, job.serial, r->scope) ||
+            !will_lack(r, request, plan, job.serial, dot + 1) ||
+            state_get_spec(r->view, job.serial, &spec, &ignored) != STATUS_OK)
+            continue;
+        (void)snprintf(text, sizeof text, "%s%.65s", spec.name, dot);
+        json_string(w, text);
+    }
+    json_array_end(w);
+    buffer_deinit(&uses);
+}
+
+enum status round_write_plan(struct round_reader *r, struct graph *graph, const struct resume_request *request,
+                             const struct resume_plan *plan, struct json_writer *w)
 {
     const enum status status = graph_sort(graph);
     json_object_begin(w);
@@ -215,6 +297,10 @@ enum status round_write_plan(struct round_reader *r, struct graph *graph, const 
         (void)begin_job(r, graph->nodes[i]->serial, w);
         json_member_string(w, "action", resume_action_name(step != NULL ? step->action : RESUME_KEEP));
         json_member_bool(w, "changed", step != NULL && step->is_changed);
+        if (step != NULL && (step->action == RESUME_RUN || step->action == RESUME_FOLLOW)) {
+            write_flag(w, "has_newer_success", step->is_overtaken);
+            write_missing(r, request, plan, step->serial, w);
+        }
         json_object_end(w);
     }
     end_steps(w, graph->is_truncated);

@@ -14,6 +14,7 @@ struct node {
     int64_t flags;
     int status;        /* step_status */
     bool has_step;     /* false: a job that the round has not reached */
+    bool is_deleted;   /* its job; only known if the step has not succeeded */
     uint64_t cursor;   /* without a step: the parent up to which all are in the round */
     struct node *next; /* in the queue */
 };
@@ -132,6 +133,20 @@ static enum status find_change(struct planner *p, const struct step_row *step, s
     return status;
 }
 
+static enum status find_fate(struct planner *p, const struct step_row *step, struct node *node)
+{
+    struct job_marks marks;
+    struct job_spec spec;
+    enum status status = state_get_marks(p->view, node->planned.serial, &marks, p->err);
+    node->planned.is_overtaken = !status && marks.last_status == RUN_SUCCESS && marks.last_run_ms > step->run_ms &&
+                                 marks.last_run_ms > step->scheduled_ms;
+    if (!or_end(status) && node->status != RUN_SUCCESS && node->status != STEP_NOT_PLANNED) {
+        status = state_get_spec(p->view, node->planned.serial, &spec, p->err);
+        node->is_deleted = status == STATUS_NOT_FOUND;
+    }
+    return or_end(status);
+}
+
 static enum status read_steps(struct planner *p)
 {
     struct step_row step;
@@ -144,7 +159,8 @@ static enum status read_steps(struct planner *p)
         node->end = step.end;
         node->flags = step.flags;
         node->status = step_status(&step);
-        status = find_change(p, &step, &node->planned);
+        if (!(status = find_change(p, &step, &node->planned)))
+            status = find_fate(p, &step, node);
     }
     return or_end(status);
 }
@@ -204,11 +220,18 @@ static enum status plan_beginning(struct planner *p, const struct resume_request
 {
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < request->mark_count && !status; i++)
-        status = plan_named(p, request->marks[i].serial, RESUME_MARK_DONE);
+        status = request->marks[i].is_kept ? STATUS_OK : plan_named(p, request->marks[i].serial, RESUME_MARK_DONE);
     for (uint32_t i = 0; i < request->from_count && !status; i++)
         status = plan_named(p, request->from[i], RESUME_RUN);
     for (uint32_t i = 0; i < p->count && request->from_count == 0 && !status; i++)
         status = plan_if_broken(p, &p->nodes[i]);
+    for (struct node *node = p->nodes; node < p->nodes + p->count && !status; node++) {
+        if (node->is_deleted && p->first == NULL && p->round->row.active == 0)
+            return refuse(p, STATUS_CONFLICT, node->planned.serial,
+                          "was deleted, so its step cannot be repeated; trigger a new round");
+        if (node->is_deleted && p->first != NULL && node->status == RUN_SKIPPED)
+            set_action(p, node, RESUME_FOLLOW); /* it ends as not planned, so that the round can succeed */
+    }
     if (status || p->first != NULL)
         return status;
     return error_set(p->err, STATUS_CONFLICT, "%s",
@@ -313,6 +336,61 @@ static enum status check_runs(const struct planner *p)
     return or_end(status);
 }
 
+static enum status refuse_for_parent(const struct planner *p, uint64_t serial, uint64_t parent,
+                                     const struct step_end *end)
+{
+    const bool can_mark = is_in_round(find(p, parent)) && end->status != RUN_SUCCESS;
+    struct job_label own, above;
+    state_get_label(p->view, serial, &own);
+    job_label_deinit(&own);
+    state_get_label(p->view, parent, &above);
+    job_label_deinit(&above);
+    return error_set(
+        p->err, STATUS_CONFLICT, "the job %s cannot run, because its parent %s %s; %s", own.name, above.name,
+        end->status == RUN_SUCCESS   ? "has left it out"
+        : end->status == RUN_PENDING ? "has no result"
+                                     : step_end_words(end),
+        can_mark ? "repeat the parent too, or mark it as done (--mark-done)" : "repeat the parent, or trigger the job");
+}
+
+/* The parents that keep their results must let a step of `from` run. */
+static enum status check_parents(struct planner *p, const struct node *node)
+{
+    struct link link = {.other = 0};
+    struct job_spec spec;
+    struct step_end end = {.status = RUN_PENDING};
+    uint64_t unmet = 0;
+    enum status status = state_get_spec(p->view, node->planned.serial, &spec, p->err);
+    while (!status && !(status = next_link(p, LINK_PARENT, node->planned.serial, &link))) {
+        const struct node *parent = find(p, link.other);
+        if (!is_in_round(parent) && (node->flags & STEP_IS_OBSTRUCTED) == 0)
+            continue;
+        const struct step_end *own = is_in_round(parent) ? &parent->end : &link.row.end;
+        if ((parent == NULL || parent->planned.action == RESUME_KEEP) &&
+            step_verdict((enum link_on)link.row.on, own) != VERDICT_RUNS) {
+            unmet = link.other;
+            end = *own;
+        } else if (spec.rules.depends_any) {
+            return STATUS_OK;
+        }
+    }
+    return or_end(status) || unmet == 0 ? or_end(status) : refuse_for_parent(p, node->planned.serial, unmet, &end);
+}
+
+static enum status check_request(struct planner *p, const struct resume_request *request)
+{
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < request->from_count && !status; i++)
+        status = check_parents(p, find(p, request->from[i]));
+    for (uint32_t i = 0; i < request->mark_count && !status; i++) {
+        const struct node *node = request->marks[i].is_kept ? find(p, request->marks[i].serial) : NULL;
+        if (is_in_round(node) && (node->planned.action != RESUME_KEEP || !has_result(node)))
+            return refuse(p, STATUS_INVALID, node->planned.serial,
+                          "gets a new result in this round, so the resume cannot give its outputs");
+    }
+    return status;
+}
+
 /* --- the result --- */
 
 static int compare_steps(const void *a, const void *b)
@@ -359,7 +437,8 @@ enum status resume_plan_init(struct resume_plan *ret, struct state_view *view, c
     map_init(&p.by_serial);
     buffer_init(&p.document, ENTRY_SIZE_MAX);
     enum status status = read_steps(&p);
-    if (!status && !(status = plan_beginning(&p, request)) && !(status = plan_rest(&p)) && !(status = check_runs(&p)))
+    if (!status && !(status = plan_beginning(&p, request)) && !(status = plan_rest(&p)) && !(status = check_runs(&p)) &&
+        !(status = check_request(&p, request)))
         status = list_steps(&p, ret);
     buffer_deinit(&p.document);
     map_deinit(&p.by_serial);

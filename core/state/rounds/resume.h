@@ -12,6 +12,7 @@ void round_cancel_encode(const struct id *round, struct buffer *out);
 struct resume_mark {
     uint64_t serial;
     struct bytes outputs; /* values, which the caller has checked against the job's declaration */
+    bool is_kept;         /* the step is not marked, and keeps its result: `outputs` only replaces its outputs */
 };
 struct resume_request {
     const uint64_t *from; /* serials; none: all steps that failed, were cancelled, or were skipped for no parent */
@@ -31,6 +32,7 @@ struct resume_step {
     uint64_t serial;
     enum resume_action action;
     bool is_changed;   /* the job differs from the one that its run had */
+    bool is_overtaken; /* the job's newest run is a success for a later time */
     bool is_elsewhere; /* FOLLOW: a join that another round has blocked, and that runs if this repairs its collection */
 };
 struct resume_plan {
@@ -38,8 +40,8 @@ struct resume_plan {
     uint32_t count;
 };
 /* Reads up to some rows for each step, so a large round belongs on the thread pool. Refusals have a sentence for the
- * user in `err`, which may name any job of the round: CONFLICT (open steps, lost parts, nothing to resume), INVALID (a
- * job of the request does not fit), TOO_MANY. */
+ * user in `err`, which may name any job of the round: CONFLICT (open steps, lost parts, nothing to resume, a step of
+ * `from` that its parents do not let run), INVALID (a job of the request does not fit), TOO_MANY. */
 must_use enum status resume_plan_init(struct resume_plan *plan, struct state_view *view, const struct round *round,
                                       const struct resume_request *request, struct error *err);
 void resume_plan_deinit(struct resume_plan *plan); /* accepts a zeroed one */

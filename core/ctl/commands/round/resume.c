@@ -21,31 +21,38 @@ static struct bytes output_name(const char *text, const char *job)
     return (struct bytes){name, name[name_size] == '=' ? name_size : 0};
 }
 
+static bool is_of_mark(const struct arguments *arguments, const char *text)
+{
+    const char *job;
+    for (size_t at = 0; (job = arguments_next(arguments, "mark-done", &at)) != NULL;)
+        if (output_name(text, job).size > 0)
+            return true;
+    return false;
+}
+
 static int check_outputs(const struct arguments *arguments)
 {
-    const char *text, *job;
+    const char *text;
     for (size_t cursor = 0; (text = arguments_next(arguments, "with-output", &cursor)) != NULL;) {
-        for (size_t at = 0; (job = arguments_next(arguments, "mark-done", &at)) != NULL;)
-            if (output_name(text, job).size > 0)
-                break;
-        if (job == NULL)
-            return complain_usage("--with-output \"%.*s\": write JOB.NAME=VALUE, with a JOB of --mark-done",
-                                  (int)strcspn(text, "="), text);
+        const size_t size = strcspn(text, "=");
+        if (text[size] != '=' || memchr(text, '.', size) == NULL)
+            return complain_usage("--with-output \"%.*s\": write JOB.NAME=VALUE", (int)strcspn(text, "="), text);
         if (!utf8_valid(text, strlen(text), NULL))
             return complain_usage("--with-output \"%.*s\": the value is not UTF-8", (int)strcspn(text, "="), text);
     }
     return EXIT_CODE_OK;
 }
 
+/* `job` NULL: those of the steps that are not marked, with the names of their jobs. */
 static void write_outputs(const struct arguments *arguments, const char *job, struct json_writer *w)
 {
-    char key[REFERENCE_SIZE];
+    char key[2 * REFERENCE_SIZE];
     const char *text;
     json_key(w, "outputs");
     json_object_begin(w);
     for (size_t cursor = 0; (text = arguments_next(arguments, "with-output", &cursor)) != NULL;) {
-        const struct bytes name = output_name(text, job);
-        if (name.size == 0)
+        const struct bytes name = job != NULL ? output_name(text, job) : (struct bytes){text, strcspn(text, "=")};
+        if (name.size == 0 || (job == NULL && is_of_mark(arguments, text)))
             continue;
         (void)snprintf(key, sizeof key, "%.*s", (int)name.size, (const char *)name.data);
         json_member_string(w, key, (const char *)name.data + name.size + 1);
@@ -89,6 +96,8 @@ static int write_body(struct invocation *invocation, struct buffer *body)
         code = write_jobs(invocation, "mark-done", "mark_done", &w);
     if (code != EXIT_CODE_OK)
         return code;
+    if (arguments_has(&invocation->arguments, "with-output"))
+        write_outputs(&invocation->arguments, NULL, &w);
     if (arguments_has(&invocation->arguments, "comment"))
         json_member_string(&w, "comment", arguments_text(&invocation->arguments, "comment"));
     json_object_end(&w);
@@ -112,11 +121,28 @@ static int send_resume(struct invocation *invocation, const char *id, bool is_dr
 
 static const char *action_words(const cJSON *step)
 {
+    if (step_is_deleted(step) && !member_is(step, "action", "keep"))
+        return "is left out";
     if (member_is(step, "action", "run"))
         return "runs now";
     if (member_is(step, "action", "mark_done"))
         return "is marked as done";
     return member_is(step, "action", "follow") ? "follows its parents" : "keeps its result";
+}
+
+static void add_remarks(struct table *table, const cJSON *step)
+{
+    const cJSON *name;
+    struct buffer text;
+    buffer_init(&text, CELL_TEXT_MAX);
+    buffer_append_string(&text, step_is_deleted(step) ? "; deleted" : "");
+    buffer_append_string(&text, member_true(step, "changed") ? "; changed since its run" : "");
+    buffer_append_string(&text, member_true(step, "has_newer_success") ? "; has succeeded for a later time" : "");
+    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(step, "missing_outputs"))
+        buffer_appendf(&text, "; would fail without --with-output %s=VALUE",
+                       cJSON_IsString(name) ? name->valuestring : "?");
+    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data + 2 : NULL);
+    buffer_deinit(&text);
 }
 
 static int show_preview(struct invocation *invocation, const cJSON *answer)
@@ -129,6 +155,7 @@ static int show_preview(struct invocation *invocation, const cJSON *answer)
     if (invocation->format != FORMAT_TABLE)
         return invocation->format == FORMAT_NAME ? EXIT_CODE_OK : invocation_show(invocation, answer);
     table_init(&table, columns);
+    table.cell_width_max = 0;
     cJSON_ArrayForEach(step, steps) {
         const bool is_kept = member_is(step, "action", "keep");
         left_out += is_kept && is_large;
@@ -136,7 +163,7 @@ static int show_preview(struct invocation *invocation, const cJSON *answer)
             continue;
         table_cell(&table, CELL_PLAIN, step_name(step));
         table_cell(&table, is_kept ? CELL_FAINT : CELL_PLAIN, action_words(step));
-        table_cell(&table, CELL_PLAIN, member_true(step, "changed") ? "changed since its run" : NULL);
+        add_remarks(&table, step);
     }
     const int code = invocation_table(invocation, &table);
     if (left_out > 0)
@@ -144,22 +171,17 @@ static int show_preview(struct invocation *invocation, const cJSON *answer)
     return code;
 }
 
-static int run_round_resume(struct invocation *invocation)
+static int resume_one(struct invocation *invocation, const char *round, bool is_dry, bool waits)
 {
-    const struct arguments *arguments = &invocation->arguments;
-    const bool is_dry = arguments_switch(arguments, "dry-run", false);
-    const bool waits = arguments_switch(arguments, "wait", false);
     char id[REFERENCE_SIZE];
     cJSON *answer;
-    if (is_dry && waits)
-        return complain_usage("--dry-run starts nothing that --wait could wait for");
-    int code = check_outputs(arguments);
-    if (code == EXIT_CODE_OK)
-        code = round_resolve(invocation, arguments->operands[0], id);
+    int code = round_resolve(invocation, round, id);
     if (code == EXIT_CODE_OK)
         code = send_resume(invocation, id, is_dry, &answer);
     if (code != EXIT_CODE_OK)
         return code;
+    if (is_dry && invocation->format == FORMAT_TABLE && invocation->arguments.operand_count > 1)
+        buffer_appendf(&invocation->out, "round %s:\n", id);
     if (is_dry)
         code = show_preview(invocation, answer);
     else if (invocation->format == FORMAT_TABLE)
@@ -170,10 +192,28 @@ static int run_round_resume(struct invocation *invocation)
     return waits ? round_follow(invocation, id) : code;
 }
 
+static int run_round_resume(struct invocation *invocation)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const bool is_dry = arguments_switch(arguments, "dry-run", false);
+    const bool waits = arguments_switch(arguments, "wait", false);
+    if (is_dry && waits)
+        return complain_usage("--dry-run starts nothing that --wait could wait for");
+    int code = check_outputs(arguments);
+    if (code != EXIT_CODE_OK)
+        return code;
+    for (size_t i = 0; i < arguments->operand_count; i++) {
+        const int one = resume_one(invocation, arguments->operands[i], is_dry, waits);
+        code = code == EXIT_CODE_OK ? one : code;
+    }
+    return code;
+}
+
 static const struct flag resume_flags[] = {
     {"from", 0, FLAG_LIST, "JOB", "repeat this step, even if it succeeded, instead of the failed ones; repeatable"},
     {"mark-done", 0, FLAG_LIST, "JOB", "count this step as a success, without a run; repeatable"},
-    {"with-output", 0, FLAG_LIST, "JOB.NAME=VALUE", "an output of a step of --mark-done; repeatable"},
+    {"with-output", 0, FLAG_LIST, "JOB.NAME=VALUE",
+     "an output of a marked step, or one that the round lacks; repeatable"},
     {"comment", 0, FLAG_TEXT, "TEXT", "the reason, for the audit log"},
     {"dry-run", 0, FLAG_SWITCH, NULL, "show what each step would do and which jobs have changed, start nothing"},
     {"wait", 0, FLAG_SWITCH, NULL, "follow the round to its end; exit code 4 if it does not succeed"},
@@ -183,13 +223,14 @@ static const struct flag resume_flags[] = {
 const struct command command_round_resume = {
     .group = "round",
     .name = "resume",
-    .operands = "ROUND",
+    .operands = "ROUND...",
     .operands_min = 1,
-    .operands_max = 1,
+    .operands_max = ARGUMENTS_MAX,
     .flags = resume_flags,
     .run = run_round_resume,
     .summary = "Repeat the failed steps of a round, and all below them",
     .details = "The steps get the round's parameters, outputs and due time, and use the jobs as they are now.\n"
+               "Several rounds are resumed in the given order; with --wait, each when the one before has ended.\n"
                "\n"
                "Examples:\n"
                "  chronosctl round resume extract --dry-run\n"

@@ -21,6 +21,11 @@ bool step_awaits_approval(const cJSON *step)
     return member_is(step, "status", "pending") && member_is(step, "reason", "approval");
 }
 
+bool step_is_deleted(const cJSON *step)
+{
+    return cJSON_IsNull(cJSON_GetObjectItemCaseSensitive(step, "job_id")) && member_string(step, "job_name") != NULL;
+}
+
 const char *step_name(const cJSON *step)
 {
     const char *name = member_string(step, "job_name");
@@ -77,8 +82,13 @@ void step_details_append(const cJSON *step, struct buffer *out)
     const cJSON *conditions = cJSON_GetObjectItemCaseSensitive(step, "conditions");
     const char *cause = cause_of(step), *on = conditions != NULL ? cJSON_GetStringValue(conditions->child) : NULL;
     const int64_t attempts = member_int(step, "attempts", 0), others = member_int(step, "other_parents", 0);
+    const char *earlier = member_string(step, "earlier_execution_id");
     const size_t begin = out->size;
     buffer_append_string(out, cause != NULL ? cause : "");
+    if (step_is_deleted(step))
+        buffer_appendf(out, "%sthe job is deleted", out->size > begin ? "; " : "");
+    if (earlier != NULL)
+        buffer_appendf(out, "%sran before the resume: %s", out->size > begin ? "; " : "", earlier);
     if (attempts > 1)
         buffer_appendf(out, "%s%" PRId64 " attempts", out->size > begin ? "; " : "", attempts);
     if (on != NULL)

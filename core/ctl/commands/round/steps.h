@@ -39,6 +39,7 @@ void drawn_steps_fold(struct drawn_steps *steps);
 
 bool step_has_failed(const cJSON *step);
 bool step_awaits_approval(const cJSON *step);
+bool step_is_deleted(const cJSON *step);
 const char *step_name(const cJSON *step);
 /* Appends "4 success, 1 failed" for `counts` of a round. */
 void step_counts_append(const cJSON *counts, struct buffer *out);

@@ -53,8 +53,9 @@ static enum status void_step(struct apply *a, const struct id *round, uint64_t s
                                                 : 0);
     row->cursor = row->delay_ms = 0;
     if (action != RESUME_MARK_DONE) {
+        if (row->started_ms == 0 && !(row->end.is_planned && id_is_zero(&row->execution)))
+            row->newest_run = (struct id){{0}}; /* a run that did work stays known, in case none follows */
         step_reopen(row);
-        row->newest_run = (struct id){{0}};
         status = round_put_values(a, ROUND_KEY_OUTPUTS, round, serial, &(struct values_row){.list = {NULL, 0}});
     }
     if (!status)
@@ -208,9 +209,12 @@ static enum status decide(struct apply *a, const struct survey *s, const struct 
     if ((flags & STEP_IS_TO_MARK) != 0) {
         step->row.end = step_end_of(step->serial, RUN_SUCCESS, REASON_MARKED_DONE);
         step->row.error[0] = step->row.nodes[0] = '\0';
+        step->row.completed_ms = a->wall_ms;
         return health_unblock(a, step->serial, step->row.scheduled_ms);
     }
     step_reopen(&step->row);
+    if (id_is_zero(job) && (flags & STEP_IS_FORCED) == 0)
+        return step_skip(a, step, VERDICT_NOT_PLANNED, 0, &(struct step_end){.status = RUN_SKIPPED}, job);
     if (!goes_on)
         return step_skip(a, step, s->verdict, s->parent, &s->end, &s->execution);
     return (flags & STEP_IS_FORCED) != 0 ? force_start(a, step, job, parent_runs_bytes(&s->runs))

@@ -272,6 +272,7 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
         step.row.source = arrived->row.source;
         step.row.flags = arrived->row.flags & ROUND_INHERITED;
     }
+    step.row.flags |= arrived->row.flags & ROUND_WAITS; /* only one branch may have had an approval */
     return parent_count > 1 && spec.rules.depends_any ? arrive_at_any(a, arrived, &step, is_new)
                                                       : arrive_at_all(a, arrived, &step, is_new, parent_count);
 }

@@ -6,6 +6,11 @@
 
 /* --- the first runs of a round --- */
 
+static bool starts_dependents(const struct job_marks *marks, const struct open_run *run)
+{
+    return (marks->flags & MARKS_HAS_DEPENDENTS) != 0 && !run->extras.no_dependents;
+}
+
 static int64_t flags_of(const struct open_run *run)
 {
     static const int64_t by_trigger[RUN_TRIGGER_COUNT] = {[TRIGGER_MANUAL] = ROUND_IS_MANUAL | STEP_IS_TRIGGERED,
@@ -192,6 +197,8 @@ static enum status begin_asked(struct apply *a, const struct job_spec *spec, con
     (void)take_trigger_cause(&a->own, &cause); /* the caller has checked it */
     first->extras.params = cause.params;
     first->extras.triggered_by = texts_one(a->origin.principal);
+    if (starts_dependents(marks, first) && !values_include(spec->rules.params, cause.params))
+        first->extras.round_flags |= ROUND_WAITS; /* no other round does its work */
     enum status status = first->trigger == TRIGGER_REPLAY
                              ? flag_replay(a, spec, marks, first, replayed)
                              : find_broken(a, spec->serial, first, &cause, &step, &repairs);
@@ -241,15 +248,11 @@ enum status round_join(struct apply *a, const struct job_spec *spec, const struc
 
 /* --- each new run --- */
 
-static bool starts_dependents(const struct job_marks *marks, const struct open_run *run)
-{
-    return (marks->flags & MARKS_HAS_DEPENDENTS) != 0 && !run->extras.no_dependents;
-}
-
 /* The caller saves the step. */
 static enum status note_run(struct apply *a, struct step *step, const struct open_run *run)
 {
     step->row.newest_run = run->execution;
+    step->row.flags |= run->extras.round_flags & ROUND_WAITS;
     step->row.job_version = run->overrides.size > 0 ? 0 : run->job_version;
     return run->extras.params.size == 0 ? STATUS_OK
                                         : round_put_values(a, ROUND_KEY_PARAMS, &step->round, step->serial,
@@ -268,6 +271,8 @@ enum status round_admit(struct apply *a, const struct job_spec *spec, const stru
     struct step step;
     if (!a->is_level_3)
         return STATUS_OK;
+    if (spec->rules.approval_role != 0)
+        run->extras.round_flags |= ROUND_WAITS; /* a person may approve several rounds at once */
     enum status status = had_step   ? need_step(a, run_round(run), spec->serial, &step)
                          : has_step ? begin_with_step(a, run, spec->serial, 1, &step)
                                     : STATUS_OK;

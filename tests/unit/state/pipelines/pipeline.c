@@ -267,7 +267,7 @@ enum status pipeline_resume(struct pipeline *p, const struct id *id, const char 
     for (uint32_t i = 0; i < request.from_count; i++)
         serials[i] = JOB(p, from[i])->spec.serial;
     for (uint32_t i = 0; i < request.mark_count; i++)
-        marked[i] = (struct resume_mark){JOB(p, marks[i])->spec.serial, LIST("v\0t7")};
+        marked[i] = (struct resume_mark){.serial = JOB(p, marks[i])->spec.serial, .outputs = LIST("v\0t7")};
     OK(state_view_begin(p->f->state, &view, &failure));
     const enum status status = resume_plan_init(&plan, &view, &round, &request, &p->refusal);
     state_view_end(&view);

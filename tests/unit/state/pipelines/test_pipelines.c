@@ -199,8 +199,8 @@ static void skip_exit_codes_end_the_round_as_planned(void **state)
     assert_string_equal(steps_of(p, &round), "snnnn");
     assert_int_equal(status_of(p, &round), RUN_SUCCESS);
     assert_int_equal(count_rows(p->f, STATE_HEALTH), 0);
-    resume(p, &round, "b", "");
-    assert_string_equal(steps_of(p, &round), "ssnns");
+    assert_int_equal(pipeline_resume(p, &round, "b", "", NULL), STATUS_CONFLICT);
+    assert_non_null(strstr(p->refusal.message, "its parent a has left it out"));
 }
 
 /* --- joins across rounds --- */

@@ -80,6 +80,16 @@ static char verdict_of_parents(const struct test_job *job, const char *steps)
     return *order;
 }
 
+/* Whether the parents that keep their results prevent the job from running. */
+static bool is_held_back(const struct test_job *job, const struct model *m)
+{
+    int met = 0, unmet = 0;
+    for (int k = 0; k < JOBS; k++)
+        if (job->on[k] != 0)
+            ++*(m->actions[k] != 'k' || verdict_of(job->on[k], m->steps[k]) == 'r' ? &met : &unmet);
+    return unmet > 0 && !(job->spec.rules.depends_any && met > 0);
+}
+
 static struct model predict(const struct pipeline *p, const char *before, const char *from, const char *marks)
 {
     struct model m = {.steps = ""};
@@ -132,6 +142,14 @@ static void resume_at_random(struct pipeline *p, const struct id *round, uint64_
     const struct model m = predict(p, before, from, marks);
     const enum status status = pipeline_resume(p, round, from, marks, NULL);
     pipeline_finish(p);
+    for (const char *named = from; *named != '\0'; named++) {
+        if (!is_held_back(JOB(p, *named), &m))
+            continue;
+        assert_int_equal(status, STATUS_CONFLICT);
+        assert_non_null(strstr(p->refusal.message, "because its parent"));
+        assert_string_equal(steps_of(p, round), before);
+        return;
+    }
     assert_int_equal(status, strspn(m.actions, "k") == JOBS ? STATUS_CONFLICT : STATUS_OK);
     if ((!status && strcmp(p->actions, m.actions) != 0) || strcmp(steps_of(p, round), m.steps) != 0 ||
         strcmp(runs_of(p), m.runs) != 0)
