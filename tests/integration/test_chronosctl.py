@@ -505,7 +505,7 @@ class Servers(CtlCase):
                                (["--server", "x", "job", "tri"], {"trigger"}), (["job", "list", "--ta"], {"--tag"}),
                                (["job", "list", "-o", "j"], {"json"}), (["execution", "list", "--job", ""], set()),
                                (["job", "get", "ni"], {"nightly"}), (["exec", "output", "--fo"], {"--follow"}),
-                               (["run", "rep"], {"replay"}), (["execution", "re"], {"replay", "resume"}),
+                               (["run", "rep"], {"replay"}), (["execution", "re"], {"refuse", "replay", "resume"}),
                                (["host", "t"], {"token"}), (["hosts", "token", ""], {"create", "list", "revoke"}),
                                (["host", "token", "create", "--us"], {"--uses"}), (["host", "list", "--status", "l"], {"lost"}),
                                (["execution", "list", "--status", "s"], {"success", "skipped"}),
