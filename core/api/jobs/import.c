@@ -2,6 +2,7 @@
  * at a time, so that they share commits. Lines with depends_on come last (import_order.h). */
 #include "api/jobs/imports.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,15 +21,18 @@
 #include "state/selection.h"
 
 enum {
-    AT_ONCE = 64,         /* requests of one import */
+    AT_ONCE = 192,        /* requests of one import */
+    PER_TURN = 64,        /* lines that begin in one turn of the loop: they are committed while the next ones begin */
     TRIES_MAX = 3,        /* of a line whose job is created or deleted by others meanwhile */
     BLANK_MAX = 10000,    /* blank lines in one turn of the loop */
     PING_URL_SIZE = 80,   /* the end of a ping_url, with the key */
     UNSENT_MAX = 1 << 20, /* bytes of results; beyond it the import waits for the client */
     /* Bytes of the lines that run, after which no further one begins: one turn may have to finish all of them. */
-    RUNNING_BYTES_MAX = 32 * 1024,
+    RUNNING_BYTES_MAX = 64 * 1024,
     RESULTS_MAX = AT_ONCE * 128 * 1024,
 };
+
+static_assert(JOB_IMPORTS_MAX * AT_ONCE < SUBREQUESTS_MAX, "imports leave room for other requests");
 
 static const char lines_type[] = "application/x-ndjson";
 static const struct bytes nothing = {NULL, 0};
@@ -539,22 +543,25 @@ static bool send_results(struct import *import)
     return http_stream_unsent(server, import->token) <= UNSENT_MAX;
 }
 
-/* False: the slice is over. */
+/* False: this turn has done enough. */
 static bool serve_places(struct import *import, struct turn_slice slice)
 {
-    uint32_t blank = 0;
+    uint32_t blank = 0, begun = 0;
     for (uint32_t i = 0; i < AT_ONCE; i++) {
         struct running *running = &import->running[import->place++ % AT_ONCE];
         struct import_line line;
         if (running->step == STEP_NONE && takes_lines(import) && next_line(import, &blank, &line))
             take_line(import, running, line);
+        else if (running->step != STEP_BEGIN && running->step != STEP_CHANGE)
+            continue;
         if (running->step == STEP_BEGIN) {
             begin_line(running);
+            begun++;
         } else if (running->step == STEP_CHANGE) {
             running->step = STEP_REPLACE;
             send_request(running);
         }
-        if (turn_slice_is_over(slice))
+        if (begun == PER_TURN || turn_slice_is_over(slice))
             return false;
     }
     return true;
