@@ -105,12 +105,14 @@ static enum batch_outcome outcome_of(const char *word)
     return outcome;
 }
 
-/* `members` ends with NULL. NULL: out of memory. */
+/* `members` ends with NULL. Most jobs lack most of them, which a search for the word shows faster than a walk through
+ * the object. NULL: out of memory. */
 static cJSON *parse_members(struct bytes object, const char *const *members)
 {
     cJSON *json = cJSON_CreateObject();
     for (; json != NULL && *members != NULL; members++)
-        (void)cJSON_AddItemToObjectCS(json, *members, document_member_parse(object, *members)); /* false: absent */
+        if (memmem(object.data, object.size, *members, strlen(*members)) != NULL)
+            (void)cJSON_AddItemToObjectCS(json, *members, document_member_parse(object, *members)); /* false: absent */
     return json;
 }
 
@@ -118,10 +120,11 @@ static cJSON *parse_members(struct bytes object, const char *const *members)
 static cJSON *parse_line(const struct batch *batch)
 {
     static const char *const members[] = {"line", "result", "warnings", NULL};
-    const struct bytes text = buffer_bytes(&batch->rest), job = document_member(text, "job");
+    const struct bytes text = buffer_bytes(&batch->rest);
+    const struct bytes job = batch->options.members != NULL ? document_member(text, "job") : (struct bytes){NULL, 0};
     struct error ignored; /* the item stays without a result */
     cJSON *line = NULL;
-    if (batch->options.members == NULL || job.size == 0)
+    if (job.size == 0)
         return json_parse(text.data, text.size, &line, &ignored) == STATUS_OK ? line : NULL;
     if ((line = parse_members(text, members)) != NULL)
         (void)cJSON_AddItemToObjectCS(line, "job", parse_members(job, batch->options.members)); /* false: it is NULL */
