@@ -21,7 +21,7 @@ static struct tree *copy_of(struct reader *reader, const struct tree *from, cons
 static bool copy_child(struct reader *reader, struct tree *parent, const struct tree *from, const yaml_mark_t *mark,
                        uint32_t depth)
 {
-    if (from->key != NULL && (!yaml_count_key(reader, mark) || !count_text(reader, mark, from->key)))
+    if (from->key != NULL && !count_text(reader, mark, from->key))
         return false;
     struct tree *child = copy_of(reader, from, mark, depth);
     if (child == NULL)

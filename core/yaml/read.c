@@ -37,11 +37,6 @@ bool yaml_count_node(struct reader *reader, const yaml_mark_t *mark)
                       reader->has_anchors ? " with its aliases expanded" : "");
 }
 
-bool yaml_count_key(struct reader *reader, const yaml_mark_t *mark)
-{
-    return reader->use == YAML_CONFIGURATION || yaml_count_node(reader, mark);
-}
-
 bool yaml_check_depth(struct reader *reader, const yaml_mark_t *mark, uint32_t depth)
 {
     return depth < YAML_DEPTH_MAX ||
@@ -203,8 +198,6 @@ static char *take_key(struct reader *reader, const yaml_event_t *event, bool *re
         refuse_key_kind(reader, event);
         return NULL;
     }
-    if (!yaml_count_key(reader, &event->start_mark))
-        return NULL;
     *ret_keep = check_key(reader, event);
     char *key = strdup((const char *)event->data.scalar.value);
     return key ? key : yaml_out_of_memory(reader);

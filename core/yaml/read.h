@@ -15,8 +15,8 @@ enum yaml_use {
 };
 
 enum {
-    YAML_FILE_SIZE_MAX = 16 << 20, /* a file of jobs: about ten thousand of them */
-    YAML_FILE_NODES_MAX = 1 << 20, /* bounds memory at about 128 MiB */
+    YAML_FILE_SIZE_MAX = 32 << 20, /* a file of jobs: 100,000 of 300 bytes */
+    YAML_FILE_NODES_MAX = 1500000, /* values, without their keys: bounds the tree at about 250 MB */
     YAML_WARNINGS_MAX = 10,        /* of one file: a pasted text has the same mistake in each line */
 };
 

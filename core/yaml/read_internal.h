@@ -36,7 +36,6 @@ struct reader {
 /* --- read.c: each function reports a limit and returns false --- */
 
 bool yaml_count_node(struct reader *reader, const yaml_mark_t *mark);
-bool yaml_count_key(struct reader *reader, const yaml_mark_t *mark);
 bool yaml_check_depth(struct reader *reader, const yaml_mark_t *mark, uint32_t depth); /* before one more level */
 bool yaml_check_members(struct reader *reader, const yaml_mark_t *mark,
                         const struct tree *mapping); /* before one more */

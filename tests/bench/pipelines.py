@@ -7,7 +7,7 @@ Prints one line of JSON for each figure and scale. Times are medians of the roun
 chain     100 commands, each after the one before. `ratio`: the time of a step against `sh -c true` in a loop of a shell
 chain_3   the same on three nodes
 parallel  one job, 10,000 steps below it that do nothing, and their join. `graph_s`: GET of the round
-import    `chronosctl job import` and `apply` of 100,000 jobs. `ratio`: their rate against the benchmark `create`
+import    `chronosctl job import` and `apply` of a file with 100,000 jobs. `ratio`: their rate against the benchmark `create`
 """
 import argparse
 import json
@@ -24,7 +24,6 @@ from servers import BUILD, CHRONOS_PORT, BenchError, Chronos, ChronosMember, Tri
 
 NOOP = BUILD / "tests" / "abi" / "plugins" / "executor_noop.so"
 DEADLINE_S = 300
-FILE_JOBS = 25000  # a file has at most 16 MiB
 
 
 def ctl(node, *words):
@@ -125,16 +124,15 @@ def parallel(options, scale):
 
 
 def write_files(folder, count):
-    """Jobs of 300 bytes, as in wrk/job.lua. Returns the paths by format."""
+    """Jobs of 300 bytes, as in wrk/job.lua. Returns the path of each format."""
     jobs = [{"name": f"bench-00-{i:08}", "description": "x" * 70, "schedule": "15 4 2 1 *", "timezone": "Europe/Berlin", "enabled": True,
              "executor": "http", "config": {"url": "http://127.0.0.1:9/report", "method": "POST"}, "timeout": "5m",
              "tags": {"team": "backend"}} for i in range(count)]
     texts = {"ndjson": lambda job: json.dumps(job, separators=(",", ":")) + "\n",
              "yaml": lambda job: "- " + "  ".join(f"{key}: {json.dumps(value)}\n" for key, value in job.items())}
-    files = {kind: [folder / f"jobs-{at}.{kind}" for at in range(0, count, FILE_JOBS)] for kind in texts}
-    for kind, paths in files.items():
-        for number, path in enumerate(paths):
-            path.write_text("".join(map(texts[kind], jobs[number * FILE_JOBS:(number + 1) * FILE_JOBS])))
+    files = {kind: folder / f"jobs.{kind}" for kind in texts}
+    for kind, path in files.items():
+        path.write_text("".join(map(texts[kind], jobs)))
     return files
 
 
@@ -143,10 +141,10 @@ def create_rate(options, count):
         return wrk(CHRONOS_PORT, "create.lua", max(1, count // 25000), "bench")["rate"]
 
 
-def load_file(options, command, files, count):
+def load_file(options, command, path, count):
     """Jobs a second: into an empty node, and again when nothing changes."""
     with Chronos(options.work, options.backend) as node:
-        rates = [count / ctl(node, "job", command, "-f", *files) for _ in range(2)]
+        rates = [count / ctl(node, "job", command, "-f", path) for _ in range(2)]
         if node.metrics()["chronos_jobs"] != count:
             raise BenchError(f"job {command} has not created {count} jobs")
     return rates
@@ -155,8 +153,8 @@ def load_file(options, command, files, count):
 def imports(options, scale):
     count = round(100000 * scale)
     written = write_files(options.work, count)
-    for command, files in (("import", written["ndjson"]), ("apply", written["yaml"])):
-        rows = [(*load_file(options, command, files, count), create_rate(options, count)) for _ in range(options.rounds)]
+    for command, path in (("import", written["ndjson"]), ("apply", written["yaml"])):
+        rows = [(*load_file(options, command, path, count), create_rate(options, count)) for _ in range(options.rounds)]
         new, again, created = (round(median(column)) for column in zip(*rows))
         yield {"command": command, "jobs": count, "jobs_per_s": new, "unchanged_per_s": again, "create_per_s": created,
                "ratio": round(new / created, 2), "aim": 1, "met": new >= created}

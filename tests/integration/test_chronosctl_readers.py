@@ -1,4 +1,5 @@
-"""Each reader of chronosctl refuses or finishes its worst inputs within 2 s of processor time and 200 MB."""
+"""Each reader of chronosctl refuses or finishes its worst inputs within 2 s of processor time and 200 MB; files of jobs within 5 s
+and 400 MB."""
 # ctest: once release
 import json
 import os
@@ -12,8 +13,8 @@ from pathlib import Path
 from ctl import CTL
 from harness import DEADLINE_S
 
-SECONDS_MAX, BYTES_MAX = 2, 200_000_000
-MIGRATE_SIZE, JOBS_SIZE = (4 << 20) - 2000, (16 << 20) - 2000
+BOUNDS, JOB_BOUNDS = (2, 200_000_000), (5, 400_000_000)  # seconds, bytes
+MIGRATE_SIZE, JOBS_SIZE = (4 << 20) - 2000, (32 << 20) - 2000
 LINE = "* * * * * /bin/true\n"
 TOO_MANY, TOO_LONG, READ = "would have more than 1048576 values and keys", "would have more than 32 MiB", "cannot reach"
 
@@ -53,6 +54,7 @@ class Readers(unittest.TestCase):
         """A case is a function that makes the text, and a part of the error; None: the command succeeds."""
         path, errors, usage = self.work / name, self.work / "errors", self.work / "usage"
         path.parent.mkdir(exist_ok=True)
+        seconds_max, bytes_max = JOB_BOUNDS if words[0] == "job" else BOUNDS
         environment = {"PATH": os.environ["PATH"], "XDG_CONFIG_HOME": str(self.work),
                        "CHRONOSCTL_SERVER": f"127.0.0.1:{self.silent.getsockname()[1]}"}
         # A child inherits the peak memory of its parent, so a small process starts it.
@@ -70,8 +72,8 @@ class Readers(unittest.TestCase):
                 if os.environ.get("CHRONOS_TEST_FIGURES"):
                     print(f"{seconds:5.2f} s {size / 1e6:4.0f} MB  {' '.join(words[:2])}: {what}", flush=True)
                 self.assertTrue(code == 0 if error is None else code in (1, 2, 3) and error in said, (code, said[-300:]))
-                self.assertLess(seconds, SECONDS_MAX)
-                self.assertLess(size, BYTES_MAX)
+                self.assertLess(seconds, seconds_max)
+                self.assertLess(size, bytes_max)
 
     def test_crontab(self):
         self.check(["migrate", "crontab", "--user", "root", "FILE"], {
@@ -146,17 +148,17 @@ class Readers(unittest.TestCase):
             "dependencies": (lambda: "[" + times('{"name":"j#","depends_on":[' + ",".join(f'"#.{i}"' for i in range(10000)) + "]}", 140, ",") + "]",
                              "name more than 200000 jobs"),
             "brackets": (lambda: "[" * 1_000_000, "nested too deeply"),
-            "too large": (lambda: " " * (17 << 20), "larger than 16 MiB")})
+            "too large": (lambda: " " * (33 << 20), "larger than 32 MiB")})
         self.check(["job", "import", "-f", "FILE"], {
             "lines": (lambda: times('{"name":"job-#",' + members + "}\n", 100_000), READ),
             "too many": (lambda: "{}\n" * 1_400_000, "more than 100000 jobs")})
 
     def test_yaml(self):
         self.check(["job", "diff", "-f", "FILE"], {
-            "values": (lambda: fill("- a\n", JOBS_SIZE), "more than 1048576 values"),
-            "as many as fit": (lambda: times("- {name: job-#, schedule: '@daily', command: " + "x" * 80 + ", depends_on: job-0}\n", 100_000), READ),
-            "an alias bomb": (lambda: "- &a [" + "x," * 99 + "]\n- &b [" + "*a," * 99 + "]\n- &c [" + "*b," * 9999 + "]\n#" + fill(" ", 15 << 20), "with its aliases expanded"),
-            "anchors": (lambda: times("- &a#" + "a" * 24 + " x\n", 400_000), "with its aliases expanded"),
+            "values": (lambda: fill("- a\n", JOBS_SIZE), "more than 1500000 values"),
+            "as many as fit": (lambda: times("- {name: job-#, depends_on: job-0, " + "".join(f"{key}: {'x' * 19}, " for key in "abcdefghijk") + "}\n", 100_000), READ),
+            "an alias bomb": (lambda: "- &a [" + "x," * 99 + "]\n- &b [" + "*a," * 99 + "]\n- &c [" + "*b," * 9999 + "]\n#" + fill(" ", 31 << 20), "with its aliases expanded"),
+            "anchors": (lambda: times("- &a#" + "a" * 48 + " x\n", 510_000), "with its aliases expanded"),
             "brackets": (lambda: "a: " + fill("[", JOBS_SIZE), "nested deeper than 16 levels"),
             "directives": (lambda: times("%TAG !a#! x\n", 900_000), "more than 64 %TAG directives")})
         self.check(["calendar", "set", "a", "-f", "FILE"], {"days": (lambda: "days:\n" + "- 12-25\n" * 131_072, "more than 131072 values")})

@@ -10,9 +10,8 @@
 #include "ctl/commands/resource_set.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
-#include "yaml/read.h"
 
-enum { MORE_SIZE = 128 };
+enum { MORE_SIZE = 128, CALENDAR_FILE_SIZE_MAX = 16 << 20 };
 
 static int no_memory(void)
 {
@@ -76,7 +75,7 @@ static int read_calendar_text(const char *file, struct buffer *out)
     for (size_t size; out->failed == STATUS_OK && (size = fread(block, 1, sizeof block, stdin)) > 0;)
         buffer_append(out, block, size);
     if (out->failed != STATUS_OK || ferror(stdin))
-        return complain_usage("standard input cannot be read, or is larger than %d MiB", YAML_FILE_SIZE_MAX >> 20);
+        return complain_usage("standard input cannot be read, or is larger than %d MiB", CALENDAR_FILE_SIZE_MAX >> 20);
     return EXIT_CODE_OK;
 }
 
@@ -158,7 +157,7 @@ static int store_files(struct invocation *invocation)
     for (size_t i = 0; i < count && code == EXIT_CODE_OK && whole == NULL; i++) {
         const char *name = arguments_next(arguments, "file", &cursor);
         files[i].label = strcmp(name, "-") == 0 ? "standard input" : name;
-        buffer_init(&files[i].text, YAML_FILE_SIZE_MAX);
+        buffer_init(&files[i].text, CALENDAR_FILE_SIZE_MAX);
         code = read_calendar_text(name, &files[i].text);
         whole = calendar_file_detect(buffer_bytes(&files[i].text)) ? NULL : &files[i];
     }
