@@ -136,6 +136,7 @@ static void *thread_main(void *arg)
     struct chronos_result result = {.struct_size = sizeof(result),
                                     .outcome = end.outcome,
                                     .exit_code = end.exit_code,
+                                    .retry = end.retry,
                                     .message = end.message[0] != '\0' ? end.message : NULL};
     run_outputs_give(&run->outputs, &result);
     (void)run->host->ops->complete(run->host, run->token, &result); /* NOTFOUND: the host has given up the run */

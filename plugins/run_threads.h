@@ -14,6 +14,7 @@ enum { RUN_MESSAGE_SIZE = 512 };
 struct run_end {
     int32_t outcome; /* enum chronos_outcome */
     int32_t exit_code;
+    int32_t retry;                  /* enum chronos_retry */
     char message[RUN_MESSAGE_SIZE]; /* "": none */
 };
 

@@ -9,25 +9,29 @@
 
 #include "../run_params.h"
 #include "authorities.h"
+#include "columns.h"
 #include "hosts.h"
 #include "rows.h"
 
-enum { NS_PER_MS = 1000000, MS_PER_S = 1000, FLUSH_AT = 32 * 1024, TYPE_BOOLEAN = 16 /* its OID */ };
+enum { NS_PER_MS = 1000000, MS_PER_S = 1000, FLUSH_AT = 32 * 1024 };
 
 struct session {
     const struct sql_job *job;
     struct run_thread *thread;
     struct run_end *end;
     PGconn *connection;
-    struct text text;      /* rows that are not passed on yet */
-    bool is_sent;          /* the server may have the statement */
-    bool has_asked;        /* the server was asked to cancel it */
-    bool has_refused_copy; /* see ended_early */
-    bool is_pooled;        /* a pool may give each transaction another session of the server */
-    bool skips_commit;     /* the next result is that of a COMMIT that the job has not written */
-    bool is_first_try;     /* the statement follows that COMMIT, and has had no result yet */
-    bool must_run_alone;   /* see refuses_transaction */
-    bool has_names;        /* those of the current result are written */
+    struct text text;         /* rows that are not passed on yet */
+    bool is_sent;             /* the server may have the statement */
+    bool has_asked;           /* the server was asked to cancel it */
+    bool has_refused_copy;    /* see ended_early */
+    bool is_pooled;           /* a pool may give each transaction another session of the server */
+    bool skips_commit;        /* the next result is that of a COMMIT that the job has not written */
+    bool is_first_try;        /* the statement follows our COMMIT or BEGIN, and has had no result yet */
+    bool must_run_alone;      /* see refuses_transaction */
+    bool has_names;           /* those of the current result are written */
+    bool is_held;             /* the statement runs in the transaction of run_held */
+    bool has_own_transaction; /* the job's text has begun or committed one */
+    struct columns columns;
 };
 
 /* The first line; the whole text is in the output. */
@@ -38,9 +42,23 @@ static bool finish(struct session *s, int32_t outcome, const char *why)
 
 /* ---- Output ---- */
 
-static void on_notice(void *arg, const char *message)
+static bool has_state(const PGresult *result, const char *wanted)
 {
-    run_say(((struct session *)arg)->thread, message);
+    const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+
+    return state != NULL && strcmp(state, wanted) == 0;
+}
+
+static const char active_transaction[] = "25001", invalid_termination[] = "2D000";
+
+/* Hides the warning that the job's BEGIN gets after that of run_held. */
+static void on_notice(void *arg, const PGresult *notice)
+{
+    struct session *s = arg;
+
+    if (!s->is_held || !has_state(notice, active_transaction)) {
+        run_say(s->thread, PQresultErrorMessage(notice));
+    }
 }
 
 static void flush_rows(struct session *s)
@@ -168,7 +186,7 @@ static enum attempt try_hosts(struct session *s, int64_t limit_ns, char name[HOS
     char current[HOSTS_NAME_SIZE];
     int64_t until_ns = 0;
 
-    (void)PQsetNoticeProcessor(s->connection, on_notice, s);
+    (void)PQsetNoticeReceiver(s->connection, on_notice, s);
     while (PQstatus(s->connection) != CONNECTION_BAD && state != PGRES_POLLING_OK && state != PGRES_POLLING_FAILED) {
         short events = state == PGRES_POLLING_READING ? POLLIN : POLLOUT;
         hosts_name_current(s->connection, current);
@@ -257,23 +275,10 @@ static bool failed(struct session *s, const PGresult *result)
     return finish(s, strcmp(state, "57014") == 0 ? ended_early(s, primary) : CHRONOS_OUTCOME_FAILED, text);
 }
 
-/* A later statement replaces the values of an earlier one. NULL is no value. */
-static void take_outputs(struct session *s, const PGresult *first_row)
-{
-    for (int i = 0; i < PQnfields(first_row); i++) {
-        const char *name = PQfname(first_row, i), *value = PQgetvalue(first_row, 0, i);
-        if (PQftype(first_row, i) == TYPE_BOOLEAN) {
-            value = value[0] == 't' ? "true" : "false"; /* as JSON and most programs write it */
-        }
-        run_outputs_set(run_outputs_of(s->thread), name, strlen(name), PQgetisnull(first_row, 0, i) ? NULL : value,
-                        strlen(value));
-    }
-}
-
 static bool add_rows(struct session *s, const PGresult *result)
 {
-    if (!s->has_names && PQntuples(result) > 0 && run_outputs_of(s->thread)->count > 0) {
-        take_outputs(s, result);
+    if (!s->has_names && run_outputs_of(s->thread)->count > 0) {
+        columns_take(&s->columns, run_outputs_of(s->thread), result);
     }
     bool fits = s->has_names || rows_add_names(&s->text, result);
 
@@ -321,6 +326,8 @@ static bool take(struct session *s, const PGresult *result)
         return fits;
     }
     case PGRES_COMMAND_OK:
+        s->has_own_transaction = s->has_own_transaction || strcmp(command, "BEGIN") == 0 ||
+                                 strcmp(command, "START TRANSACTION") == 0 || strcmp(command, "COMMIT") == 0;
         run_say(s->thread, command);
         run_say(s->thread, "\n");
         return true;
@@ -353,22 +360,21 @@ static bool receive(struct session *s)
     return unsent == 0 || lost(s);
 }
 
-/* A statement such as VACUUM chronos.events names a schema, cannot read the values, and has done nothing yet. */
-static bool refuses_transaction(const PGresult *result)
+/* A statement such as VACUUM chronos.events names a schema, cannot read the values, and has done nothing yet. A
+ * procedure that commits is refused at its first COMMIT, and the server undoes its work. */
+static bool refuses_transaction(const struct session *s, const PGresult *result)
 {
-    const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
-
-    return state != NULL && strcmp(state, "25001") == 0; /* active_sql_transaction */
+    return has_state(result, active_transaction) || (s->is_held && has_state(result, invalid_termination));
 }
 
-/* True for a result that only run_pooled has caused. */
+/* True for a result that only run_pooled or run_held has caused. */
 static bool hides(struct session *s, const PGresult *result)
 {
     if (s->skips_commit) {
         s->skips_commit = false;
         return PQresultStatus(result) == PGRES_COMMAND_OK;
     }
-    bool is_refused = s->is_first_try && refuses_transaction(result);
+    bool is_refused = s->is_first_try && refuses_transaction(s, result);
     s->is_first_try = false;
     s->must_run_alone = s->must_run_alone || is_refused;
     return is_refused;
@@ -409,8 +415,8 @@ static bool prepare(struct session *s, const char *query)
 {
     const char *const values[] = {s->job->execution_id, s->job->idempotency_key, s->job->scheduled_time,
                                   s->job->fencing_number};
-    bool is_good =
-        PQsendQueryParams(s->connection, query, query == set_values ? 4 : 0, NULL, values, NULL, NULL, 0) == 1;
+    bool is_good = (query == set_values ? PQsendQueryParams(s->connection, query, 4, NULL, values, NULL, NULL, 0)
+                                        : PQsendQuery(s->connection, query)) == 1;
     PGresult *result;
 
     while (is_good && receive(s) && (result = PQgetResult(s->connection)) != NULL) {
@@ -475,24 +481,68 @@ static bool run_pooled(struct session *s)
     return run_after_commit(s, job->statement) && (!s->must_run_alone || run_text(s, job->statement, 0));
 }
 
-static bool run_statement(struct session *s)
+static bool needs_session(const struct session *s)
 {
-    const struct sql_job *job = s->job;
-    bool needs_session = s->is_pooled && strcasestr(job->statement, "chronos.") != NULL;
+    return s->is_pooled && strcasestr(s->job->statement, "chronos.") != NULL;
+}
 
-    if (!(needs_session ? run_pooled(s) : run_text(s, job->statement, job->value_count))) {
-        return false;
-    }
+static bool is_closed(struct session *s)
+{
     return PQtransactionStatus(s->connection) == PQTRANS_IDLE ||
            finish(s, CHRONOS_OUTCOME_FAILED,
                   "the statement left a transaction open, and the server rolls it back; end it with COMMIT");
+}
+
+static bool run_statement(struct session *s)
+{
+    return (needs_session(s) ? run_pooled(s) : run_text(s, s->job->statement, s->job->value_count)) && is_closed(s);
+}
+
+/* Runs the statement in a transaction that stays open, unless the text ends it or cannot run in one. Behind a pool
+ * this is a second transaction, because the text can set the isolation level only before the first query. */
+static bool run_held(struct session *s)
+{
+    if (!prepare(s, "BEGIN") || (needs_session(s) && !(prepare(s, set_values) && prepare(s, "COMMIT;BEGIN")))) {
+        return false;
+    }
+    s->is_held = s->is_first_try = true;
+    if (!run_text(s, s->job->statement, s->job->value_count)) {
+        return false;
+    }
+    if (!s->must_run_alone) {
+        return !s->has_own_transaction || is_closed(s);
+    }
+    s->is_held = s->must_run_alone = s->is_sent = false;
+    return prepare(s, "ROLLBACK") && run_statement(s);
+}
+
+/* Commits only if the outputs can be used. Otherwise the end of the connection rolls back. */
+static bool run_for_outputs(struct session *s)
+{
+    char problem[COLUMNS_PROBLEM_SIZE];
+
+    if (!run_held(s)) {
+        return false;
+    }
+    bool is_open = PQtransactionStatus(s->connection) != PQTRANS_IDLE;
+    bool is_usable = columns_check(&s->columns, run_outputs_of(s->thread), problem);
+    if (is_open && !is_usable) {
+        return run_ends(s->end, CHRONOS_OUTCOME_FAILED, "%s; the transaction is rolled back", problem);
+    }
+    if (is_open && !run_after_commit(s, "")) {
+        return false;
+    }
+    s->end->retry = CHRONOS_RETRY_NO; /* also for a success: the node can still refuse an output */
+    return is_usable || run_ends(s->end, CHRONOS_OUTCOME_FAILED,
+                                 "%s; the statement has committed, so the run is not retried", problem);
 }
 
 void session_run(void *job, struct run_thread *thread, struct run_end *ret)
 {
     struct session s = {.job = job, .thread = thread, .end = ret};
 
-    if (connect_to(&s) && PQsetnonblocking(s.connection, 1) == 0 && prepare(&s, set_values) && run_statement(&s)) {
+    if (connect_to(&s) && PQsetnonblocking(s.connection, 1) == 0 && prepare(&s, set_values) &&
+        (run_outputs_of(thread)->count > 0 ? run_for_outputs(&s) : run_statement(&s))) {
         ret->outcome = CHRONOS_OUTCOME_SUCCESS;
     }
     flush_rows(&s);

@@ -1,5 +1,6 @@
 """Jobs that run statements on a real PostgreSQL server."""
 # ctest: once timeout=300
+import re
 import unittest
 
 from harness import TestCase, wait_for
@@ -57,11 +58,47 @@ class SqlTest(TestCase):
         run = steps.run("sql", config, {"text": NASTY}, outputs=["t", "j", "n", "first"])
         self.assertEqual(run.get("outputs"), {"t": NASTY, "j": NASTY, "n": "1", "first": "true"}, run)
         self.assertEqual(steps.run("sql", {**login, "statement": "SELECT 1 AS a, 1 AS b; SELECT 2 AS b"}, outputs=["a", "b"])["outputs"], {"a": "1", "b": "2"})
-        for statement in "SELECT NULL AS a", "SELECT 1 AS a WHERE false":
-            self.assertIn("output a is missing", steps.run("sql", {**login, "statement": statement}, outputs=["a"])["error"])
+        for statement, why in (("SELECT NULL AS a", "its column is NULL"), ("SELECT 1 AS a; SELECT 2 AS a WHERE false", "the result has no rows"),
+                               ("SELECT 1 AS b, 2 AS c", "the result has only the columns b, c;"), ("SELECT " + "1 AS long_name, " * 20 + "2", "long_name, ...;"),
+                               ("SET work_mem = 4096", "the statement returns no columns")):
+            self.assertRegex(steps.run("sql", {**login, "statement": statement}, outputs=["a"])["error"], "output a is missing: .*" + re.escape(why))
         for name, text in ("statement", "SELECT '${param:text}'"), ("url", self.database.url + "${param:text}"):
             with self.assertRaisesRegex(AssertionError, f"/config/{name}"):
                 steps.create("sql", {**config, name: text}, {"text": ""})
+
+    def test_outputs_are_checked_before_the_commit(self):
+        self.database.ask("CREATE TABLE held (t text UNIQUE DEFERRABLE INITIALLY DEFERRED); CREATE PROCEDURE hold(t text, INOUT a text) "
+                          "LANGUAGE plpgsql AS $$ BEGIN INSERT INTO held VALUES (t); COMMIT; END $$")
+        insert, direct, pool = f"INSERT INTO held VALUES ({RUN}) RETURNING", self.database.url, self.pool.url
+        undone, stays = "the transaction is rolled back", "committed, so the run is not retried"
+        cases = [(url, *case) for url in (direct, pool) for case in (  # statement, parameters, error, attempts, rows
+            (f"{insert} t AS a", None, None, 1, 1),
+            (f"{insert} t", None, undone, 2, 0),
+            (f"{insert} $1::text AS a", ["x"], None, 1, 1),
+            (f"{insert} $1::text AS b", ["x"], undone, 2, 0),
+            (f"BEGIN; SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; {insert} t AS a; COMMIT", None, None, 1, 1),
+            (f"BEGIN; {insert} t; COMMIT", None, stays, 1, 1))]
+        cases += [(direct, f"BEGIN; {insert} t AS a", None, "left a transaction open", 2, 0),
+                  (direct, f"{insert} t AS a; {insert} t", None, "(23505)", 2, 0),
+                  (direct, f"{insert} repeat('x', 16381) AS a", None, "16 KiB together; " + undone, 2, 0),
+                  (direct, f"{insert} repeat('x', 16380) AS a", None, None, 1, 1),
+                  (direct, f"{insert} $1::text AS a", ["${env:DATABASE_PASSWORD}"], stays, 1, 1),
+                  (direct, f"CALL hold({RUN}, 'x')", None, None, 1, 1),
+                  (direct, f"CALL hold({RUN}, NULL)", None, stays, 1, 1)]
+        runs = []
+        Steps(self.node)
+        for number, (url, statement, values, *_) in enumerate(cases):
+            config = {"url": url, "password": "${env:DATABASE_PASSWORD}", "statement": statement, **({"parameters": values} if values else {})}
+            self.node.create(name=f"held-{number}", schedule="@manually", executor="sql", config=config, outputs=["a"],
+                             retry_policy={"max_attempts": 2, "initial_interval": "1s"})
+            runs.append(self.node.trigger(f"held-{number}")["id"])
+        runs = [self.node.ended(run) for run in runs]
+        stored = self.database.ask("SELECT t FROM held").split()
+        for run, (url, statement, _, error, attempts, rows) in zip(runs, cases):
+            with self.subTest(url=url, statement=statement):
+                self.assertEqual((run["status"], len(run["attempts"]), stored.count(run["id"])), ("failed" if error else "success", attempts, rows), run)
+                self.assertIn(error or "", run["error"] or "")
+                self.assertNotIn("WARNING", run["output"])
 
     def test_placeholders_in_parameters(self):
         run, output = self.run_job("filled", "SELECT $1::text, ($2::int[])[2][1], $3::text, $4::json->>'job', '{{.JobName}}'",

@@ -1,0 +1,82 @@
+#include "columns.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+enum { TYPE_BOOLEAN = 16 /* its OID */, VALUE_FRAME_SIZE = 3 /* what the node adds to a name and its value */ };
+
+static uint64_t bit_of(size_t index)
+{
+    return UINT64_C(1) << (index % 64);
+}
+
+static void list_names(char out[COLUMNS_NAMES_SIZE], const PGresult *result)
+{
+    char *end = out;
+
+    for (int i = 0; i < PQnfields(result); i++) {
+        const char *name = PQfname(result, i);
+        bool fits = (size_t)(end - out) + strlen(name) + sizeof(", , ...") <= COLUMNS_NAMES_SIZE;
+        end = stpcpy(stpcpy(end, i > 0 ? ", " : ""), fits ? name : "...");
+        if (!fits) {
+            return;
+        }
+    }
+}
+
+/* NULL: no value. */
+static const char *value_of(const PGresult *result, int column)
+{
+    if (PQntuples(result) == 0 || PQgetisnull(result, 0, column)) {
+        return NULL;
+    }
+    const char *value = PQgetvalue(result, 0, column);
+    if (PQftype(result, column) == TYPE_BOOLEAN) {
+        return value[0] == 't' ? "true" : "false"; /* as JSON and most programs write it */
+    }
+    return value;
+}
+
+void columns_take(struct columns *columns, struct run_outputs *outputs, const PGresult *result)
+{
+    list_names(columns->names, result);
+    for (int column = 0; column < PQnfields(result); column++) {
+        const char *name = PQfname(result, column), *value = value_of(result, column);
+        run_outputs_set(outputs, name, strlen(name), value, value != NULL ? strlen(value) : 0);
+        for (size_t i = 0; i < outputs->count; i++) {
+            uint64_t bit = strcasecmp(outputs->items[i].name, name) == 0 ? bit_of(i) : 0;
+            columns->seen |= bit;
+            columns->without_row = (columns->without_row & ~bit) | (PQntuples(result) == 0 ? bit : 0);
+        }
+    }
+}
+
+static const char *why_missing(const struct columns *columns, uint64_t bit)
+{
+    if ((columns->seen & bit) != 0) {
+        return (columns->without_row & bit) != 0 ? "the result has no rows" : "its column is NULL";
+    }
+    return columns->names[0] != '\0' ? "the result has only the columns " : "the statement returns no columns";
+}
+
+bool columns_check(const struct columns *columns, const struct run_outputs *outputs, char problem[COLUMNS_PROBLEM_SIZE])
+{
+    size_t size = 0;
+
+    for (size_t i = 0; i < outputs->count; i++) {
+        const struct run_output_value *item = &outputs->items[i];
+        if (item->value == NULL) {
+            (void)snprintf(problem, COLUMNS_PROBLEM_SIZE, "the output %.64s is missing: %s%s", item->name,
+                           why_missing(columns, bit_of(i)), (columns->seen & bit_of(i)) != 0 ? "" : columns->names);
+            return false;
+        }
+        size += strlen(item->name) + item->size + VALUE_FRAME_SIZE;
+        if (size > CHRONOS_OUTPUTS_MAX) {
+            (void)snprintf(problem, COLUMNS_PROBLEM_SIZE,
+                           "the output %.64s makes the outputs larger than 16 KiB together", item->name);
+            return false;
+        }
+    }
+    return true;
+}
