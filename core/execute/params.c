@@ -225,10 +225,11 @@ enum status run_params(const struct plugin_component *component, struct attempt 
 /* --- the environment --- */
 
 /* A key that is the same for every attempt on every node: the slot if there is one, and the node if each node has
- * its own run. */
+ * its own run. A backfill with other parameters than the defaults is other work, so its key has their digest. */
 static void write_idempotency_key(struct run_environment *env, const struct attempt *attempt, const char *node_id)
 {
-    char slot[TIME_TEXT_SIZE];
+    const uint64_t params_digest = run_values_of(buffer_bytes(&attempt->values)).params_digest;
+    char slot[TIME_TEXT_SIZE], digest[RUN_DIGEST_TEXT_SIZE] = "";
     if (!id_is_zero(&attempt->call_id)) {
         id_format(CALL_ID_PREFIX, &attempt->call_id, env->idempotency_key);
         return;
@@ -238,7 +239,9 @@ static void write_idempotency_key(struct run_environment *env, const struct atte
     case TRIGGER_CATCHUP:
     case TRIGGER_BACKFILL:
         time_format(attempt->scheduled_ms, slot);
-        (void)snprintf(env->idempotency_key, sizeof env->idempotency_key, "%s:%s%s%s", env->job_id, slot,
+        if (params_digest != 0)
+            (void)snprintf(digest, sizeof digest, ":%016" PRIx64, params_digest);
+        (void)snprintf(env->idempotency_key, sizeof env->idempotency_key, "%s:%s%s%s%s", env->job_id, slot, digest,
                        attempt->pinned ? ":" : "", attempt->pinned ? node_id : "");
         return;
     default:

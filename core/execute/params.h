@@ -18,12 +18,13 @@ cJSON *config_merge(const cJSON *config, const cJSON *patch);
 must_use enum status run_params(const struct plugin_component *component, struct attempt *attempt,
                                 const struct keyring *keys, struct plugin_params *ret, struct error *err);
 
-enum { RUN_PLACE_NAME_MAX = 253 }; /* of a node or host */
+enum { RUN_PLACE_NAME_MAX = 253 };  /* of a node or host */
+enum { RUN_DIGEST_TEXT_SIZE = 18 }; /* a colon and 16 hex digits */
 
 struct run_environment {
     struct chronos_run run;
     char job_id[ID_TEXT_SIZE], execution_id[ID_TEXT_SIZE];
-    char idempotency_key[ID_TEXT_SIZE + TIME_TEXT_SIZE + RUN_PLACE_NAME_MAX + 2];
+    char idempotency_key[ID_TEXT_SIZE + TIME_TEXT_SIZE + RUN_PLACE_NAME_MAX + 2 + RUN_DIGEST_TEXT_SIZE];
     char traceparent[TRACEPARENT_SIZE];
 };
 /* The strings of the run are in `ret` and in the arguments. sample_rate: see trace_is_sampled. */

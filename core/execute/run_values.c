@@ -1,8 +1,11 @@
 #include "execute/run_values.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#include <openssl/evp.h>
 
 #include "base/codec.h"
 #include "base/limits.h"
@@ -19,6 +22,8 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
     put_blob(out, values->declared.data, values->declared.size);
     put_blob(out, values->skip_exit_codes.data, values->skip_exit_codes.size);
     put_u8(out, values->are_references_live);
+    if (values->params_digest != 0)
+        put_u64(out, values->params_digest);
 }
 
 static bool decode(struct bytes encoded, struct run_values *ret)
@@ -32,6 +37,7 @@ static bool decode(struct bytes encoded, struct run_values *ret)
     ret->declared = take_blob(&r);
     ret->skip_exit_codes = take_blob(&r);
     ret->are_references_live = take_u8(&r) != 0;
+    ret->params_digest = reader_done(&r) ? 0 : take_u64(&r);
     return !r.failed;
 }
 
@@ -47,6 +53,27 @@ struct run_values run_values_of(struct bytes encoded)
     struct run_values values;
     (void)decode(encoded, &values); /* they are valid */
     return values;
+}
+
+/* Receivers store the result, so the hashed bytes must never change. */
+bool run_values_digest(struct bytes params, struct bytes defaults, uint64_t *ret)
+{
+    uint8_t digest[EVP_MAX_MD_SIZE] = {0};
+    struct buffer text;
+    buffer_init(&text, RUN_VALUES_MAX);
+    for (struct value value = {.name = NULL}, usual; values_next(params, &value);) {
+        if (values_find(defaults, value.name, &usual) && strcmp(value.text, usual.text) == 0)
+            continue;
+        for (const char *at = value.name; *at != '\0'; at++)
+            buffer_append_char(&text, (char)tolower((unsigned char)*at));
+        buffer_append_char(&text, '=');
+        buffer_append(&text, value.text, strlen(value.text) + 1);
+    }
+    const bool is_done = text.failed == STATUS_OK &&
+                         (text.size == 0 || EVP_Digest(text.data, text.size, digest, NULL, EVP_sha256(), NULL) == 1);
+    buffer_deinit(&text);
+    *ret = load_be64(digest);
+    return is_done;
 }
 
 /* --- to the executor --- */
@@ -131,5 +158,9 @@ enum status run_values_take_outputs(struct bytes declared, const struct chronos_
     }
     if (status != STATUS_OK)
         buffer_deinit(out);
+    if (status != STATUS_OK && result->retry == CHRONOS_RETRY_NO) {
+        const struct error cause = *err;
+        return error_set(err, status, "the work is committed, so the run is not retried: %s", cause.message);
+    }
     return status;
 }

@@ -17,11 +17,15 @@ struct run_values {
     struct bytes declared;        /* the job's own outputs; the text says where the executor finds one */
     struct bytes skip_exit_codes; /* a byte for each */
     bool are_references_live;
+    uint64_t params_digest; /* of a backfill, for the idempotency key; 0: none */
 };
 
 void run_values_encode(const struct run_values *values, struct buffer *out); /* check out->failed */
 bool run_values_are_valid(struct bytes encoded);                             /* for untrusted bytes */
 struct run_values run_values_of(struct bytes encoded);                       /* of valid bytes */
+
+/* The digest of the parameters that differ from their defaults; 0 if none does. False: out of memory. */
+must_use bool run_values_digest(struct bytes params, struct bytes defaults, uint64_t *ret);
 
 /* NULL: the run has no such value. */
 const char *run_values_find(const struct run_values *values, const struct value_reference *reference,

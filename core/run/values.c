@@ -224,6 +224,9 @@ enum status values_take(const struct state *state, const struct job *job, const 
     if (status == STATUS_OK && job->params != NULL &&
         (status = params_accept(job->params, values.params, &accepted, err)) == STATUS_OK)
         values.params = buffer_bytes(&accepted);
+    if (status == STATUS_OK && run->trigger == TRIGGER_BACKFILL &&
+        !run_values_digest(values.params, params_defaults(job->params), &values.params_digest))
+        status = no_memory(err);
     if (status == STATUS_OK && (job->has_references || value_reference_is_in(run->overrides)))
         status = follow_references(state, job, &t, &values);
     if (status == STATUS_OK)

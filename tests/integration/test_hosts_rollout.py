@@ -1,5 +1,6 @@
 # ctest: once
 """Runs on several hosts, judged by what the commands of real agents wrote."""
+import hashlib
 import unittest
 
 from agents import LISTENS, Agent, token
@@ -193,6 +194,14 @@ class RolloutTest(TestCase):
         self.assertEqual(sorted(self.fleet.await_starts("hourly", 8)), sorted(2 * WEB))
         self.fleet.job("once", schedule="* * * * * *", max_runs=1)
         self.assertEqual(sorted(self.fleet.await_starts("once", 4)), WEB)
+
+    def test_the_key_of_a_backfill_has_its_parameters(self):
+        self.node.create(name="keyed", schedule="0 * * * *", enabled=False, placement={"hosts": ["db-1"], "all": True}, params={"region": "eu"},
+                         command='printf %s "$CHRONOS_IDEMPOTENCY_KEY"')
+        self.post("jobs/keyed/backfill", {"from": "2026-01-01T00:00:00Z", "to": "2026-01-01T00:00:00Z", "params": {"region": "us"}}, 202)
+        run = self.node.ended(wait_for(lambda: self.node.executions("keyed"), "the run of the backfill")[0]["id"])
+        digest = hashlib.sha256(b"region=us\0").hexdigest()[:16]
+        self.assertEqual(self.node.get(f"/api/v1/runs/{run['id']}/output?host=db-1").body.decode(), f"{run['job_id']}:{run['scheduled_time']}:{digest}:db-1")
 
     def test_no_matching_host_is_no_success(self):
         self.fleet.job("nowhere", "mail-*")
