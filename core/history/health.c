@@ -150,6 +150,8 @@ static enum status judge_run(struct judging *j, const struct id *execution, int6
     static _Thread_local struct open_run run;
     char text[DURATION_TEXT_SIZE];
     enum status status = state_get_open(j->view, execution, &run, j->err);
+    if (status == STATUS_OK && run.scheduled_ms == j->row.blocked.scheduled_ms)
+        j->row.troubles &= ~(int64_t)TROUBLE_BLOCKED; /* a resume has given the skipped step a run */
     if (status != STATUS_OK || run.started_ms == 0 || (run.reason == REASON_NOT_REPORTED && !run.extras.is_warned))
         return status;
     const int64_t started_ms = run.started_ms, elapsed_ms = j->reader->now_ms - started_ms;
@@ -343,7 +345,8 @@ enum status job_health_read(const struct health_reader *reader, struct state_vie
         say(ret, "%s", j.row.held.why);
         return STATUS_OK;
     }
-    status = j.marks.active > j.marks.waiting && !ret->is_quarantined ? judge_runs(&j) : STATUS_OK;
+    const uint32_t ignored_runs = (j.row.troubles & TROUBLE_BLOCKED) != 0 ? 0 : j.marks.waiting;
+    status = j.marks.active > ignored_runs && !ret->is_quarantined ? judge_runs(&j) : STATUS_OK;
     return status != STATUS_OK || ret->state != HEALTH_OK ? status : judge_results(&j);
 }
 

@@ -244,6 +244,28 @@ class Parameters(CtlCase):
         self.newest("filled", 2)
         self.assertEqual([run["params"] for run in self.node.executions("filled")], [{"region": "us"}] * 2)
 
+    def test_other_parameters_of_a_backfill_change_its_key(self):
+        job = self.make("keyed", schedule="0 * * * *", enabled=False, params={"Region": "eu", "size": "1"}, command='printf %s "$CHRONOS_IDEMPOTENCY_KEY"')
+        due = rfc3339(time.time() // 3600 * 3600 - 3600)
+        for count, (params, hashed) in enumerate((({}, None), ({"region": "eu"}, None), ({"region": "us"}, b"region=us\0"),
+                                                  ({"region": "us", "size": "1"}, b"region=us\0"), ({"size": "2"}, b"size=2\0")), 1):
+            answer = self.node.post("/api/v1/jobs/keyed/backfill", {"from": due, "to": due, "params": params, "include_done": True})
+            self.assertEqual(answer.status, 202, answer)
+            run = self.newest("keyed", count)
+            digest = ":" + hashlib.sha256(hashed).hexdigest()[:16] if hashed else ""
+            self.assertEqual(run["output"], f"{job['id']}:{run['scheduled_time']}{digest}")
+
+    def test_a_resumed_step_that_waits_is_not_blocked(self):
+        self.make("mended", command="false")
+        self.make("mended-next", "mended", approval=True)
+        self.node.trigger("mended")
+        self.newest("mended-next")
+        self.assertEqual(self.node.get("/api/v1/jobs/mended-next").json["health"]["state"], "blocked")
+        self.edit("mended", config={"command": "true"})
+        self.ctl("round", "resume", "mended")
+        wait_for(lambda: any(run["reason"] == "approval" for run in self.node.executions("mended-next")), "the wait for approval")
+        self.assertEqual(self.node.get("/api/v1/jobs/mended-next").json["health"]["state"], "ok")
+
     def test_outputs_stay_within_a_scope(self):
         editor = self.token("editor", role="editor", name_prefix="own-")
         self.make("foreign", outputs=["key"], params={"region": "eu"})
