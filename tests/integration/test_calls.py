@@ -73,6 +73,7 @@ class OneNode(CtlCase):
         self.assertGreaterEqual(run["started_at"], run["scheduled_time"])
         self.assertRegex(self.out("run", "list", "--call", "a:b@c+d"), run["id"] + r".* call a:b@c\+d ")
         self.assertEqual(self.out("run", "list", "--job", "remind", "--call", "a:b", "-o", "name"), "")
+        self.assertRegex(self.ctl("run", "list", "--call", "a:b")[1], "retention .*`chronosctl call get")
         self.assertIn("calls start no dependents", self.explained("below", run["scheduled_time"])[1])
         replay = self.node.ended(self.node.post(f"/api/v1/executions/{run['id']}/replay").json["id"])
         self.assertEqual((replay["status"], replay["params"]), ("success", run["params"]))

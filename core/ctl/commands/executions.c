@@ -316,6 +316,11 @@ static int run_execution_list(struct invocation *invocation)
     if (!limited && invocation->format == FORMAT_TABLE && invocation->out_is_terminal &&
         member_string(answer, "next_cursor") != NULL)
         complain(NULL, "these are the newest %d; --limit shows more", cJSON_GetArraySize(rows));
+    if (invocation->format == FORMAT_TABLE && cJSON_GetArraySize(rows) == 0 &&
+        arguments_has(&invocation->arguments, "call"))
+        complain(
+            NULL,
+            "no run matches; retention may have deleted it. `chronosctl call get JOB KEY` shows a call that waits or has failed");
     cJSON_Delete(answer);
     return code;
 }
