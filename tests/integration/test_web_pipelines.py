@@ -77,12 +77,20 @@ class Pipelines(PageCase):
         self.assertNotIn("Approve", page.text())
 
         ben = node.post("/api/v1/tokens", {"name": "ben", "role": "operator"}).json["token"]
+        node.patch("/api/v1/jobs/publish", {"command": "true # edited"})
+        pause = node.post("/api/v1/pauses", {"jobs": ["publish"], "reason": "audit"}).json
         self.visit("", ben).press("Approve publish")
-        page.sees(r"(?s)Approve publish\?.*region\s+us")
+        page.sees(r"(?s)Approve publish\?.*publish is paused.*changed since. This run keeps version 1.*region\s+us.*dump.file\s+<img")
         page.write("Comment", MARKUP)
         page.press("Approve it")
         page.sees("publish is approved")
         page.press("See the run", ".said a")
+        held = "publish is paused until somebody resumes: audit. An approved run starts when"
+        page.sees(f"(?s)Approved.*{held}")
+        page.press("See the graph")
+        page.sees(f"(?s)The round of dump.*{held}")
+        page.press("publish", ".gantt a")
+        node.delete(f"/api/v1/pauses/{pause['id']}")
         page.sees(r"(?s)publish succeeded.*Approved\s+by ben, .*: <img")
         page.press("See the graph")
         page.sees(r"(?s)The round of dump succeeded.*Resumed\s+1 time.*1 round")
@@ -110,7 +118,9 @@ class Pipelines(PageCase):
         self.box("use: blocked")
         page.script("document.querySelector('.history td a').click()")  # the cell of fetch
         page.press("Mark as done")
+        page.sees("Missing outputs: fetch.path. Without them, use will fail")
         page.write("Output path", HOSTILE)
+        self.assertTrue(page.until("return !document.body.innerText.includes('Missing outputs')"))
         page.sees(r"Marked as done\s+fetch\s+Follows\s+use")
         page.press("Mark it and resume")
         self.box("fetch: marked as done")
@@ -149,27 +159,81 @@ class Pipelines(PageCase):
         page = self.visit("jobs/remind")
         page.press("2 failed")
         page.rows(2)
+        page.write("Key", "repeat")
+        page.rows(1)
+        self.assertNotRegex(page.text(), "(Drop|Repeat) the failed")
         page.press("Drop repeat")
         page.press("Remove it")
         page.sees("1 call dropped")
         works.touch()
+        page.write("Key", "")
         page.press("Repeat the failed")
         page.press("Repeat them")
         page.sees("0 waiting, 0 running, 0 failed")
         page.choose("State", "waiting")
         page.press("Add a call")
-        for label, text in (("Its key", "trial-4711"), ("When", "72h"), ("user", "many")):
+        for label, text in (("Its key", "trial-4711"), ("When", "72h"), ("Its group", "acme"), ("user", "many")):
             page.write(label, text)
         page.press("Add it")
         page.sees("Not done.*user")
         page.write("user", "9007199254740993")  # JavaScript has no such number
         page.press("Add it")
-        page.sees(r"trial-4711\s.*\swaiting\s+user=9007199254740993")
+        page.sees(r"trial-4711\s+acme\s.*\swaiting\s+user=9007199254740993")
         self.audit_page()
+        page.press("Add a call")
+        for label, text in (("Its key", "trial-4711"), ("When", "96h"), ("user", "2")):
+            page.write(label, text)
+        page.press("Add it")
+        page.sees("saved in the group acme, in the place of")
+        self.assertEqual(node.get("/api/v1/jobs/remind/calls/trial-4711").json["group"], "acme")
         page.press("Delete trial-4711")
         page.press("Remove it")
         page.sees("There is no such call")
         self.assertEqual([run["call"]["key"] for run in node.executions("remind", status="success")], ["b"])
+
+    def test_run_of_a_failed_call(self):
+        node, works = self.node, self.node.work / "delivers"
+        node.create(name="deliver", schedule="@manually", command=f"test -e {works}")
+        node.post("/api/v1/jobs/deliver/calls", {"key": "b1"})
+        wait_for(lambda: node.get("/api/v1/jobs/deliver/calls/b1").json["status"] == "failed", "the failed call")
+        [failed] = node.executions("deliver")
+        works.touch()
+        page = self.visit(f"runs/{failed['id']}")
+        page.sees("Repeat the call")
+        self.assertNotRegex(page.text(), "Run again|Repeat as it was")
+        page.press("Repeat the call")
+        page.sees("The call has since succeeded")
+        self.assertNotRegex(page.text(), "Run again|Repeat the call")
+        self.assertEqual([run["idempotency_key"] for run in node.executions("deliver")], [failed["idempotency_key"]] * 2)
+
+    def test_run_of_a_failed_step(self):
+        """The backfill form leads to two failed rounds. The run of the older one resumes that round, once."""
+        node, fixed = self.node, self.node.work / "mended"
+        node.create(name="night", schedule="0 2 1 1 *", command="true", tags={"team": "a"})
+        node.create(name="bill", depends_on=["night"], command=f"test -e {fixed}")
+        node.post("/api/v1/jobs/night/backfill", {"from": "2023-12-01T00:00:00Z", "to": "2025-02-01T00:00:00Z"})
+        wait_for(lambda: len(node.get("/api/v1/rounds?job=night&status=failed").json["rounds"]) == 2, "two failed rounds")
+        old, new = sorted(node.executions("bill"), key=lambda run: run["scheduled_time"])
+        page = self.visit("jobs/night/backfill?from=2023-12-01T00:00:00Z&to=2025-02-01T00:00:00Z")
+        page.sees("(?s)Nothing is left to run.*A later step has failed")
+        self.assertCountEqual(page.script("return [...document.querySelectorAll('.preview a')].map((a) => a.hash)"), [f"#/rounds/{run['round']}" for run in (old, new)])
+
+        scoped = node.post("/api/v1/tokens", {"name": "tom", "role": "operator", "tags": {"team": "a"}}).json["token"]
+        self.visit(f"rounds/{old['round']}?step={node.get('/api/v1/jobs/night').json['id']}", scoped).sees("(?s)See the job.*tom, operator")
+        self.assertNotIn("Resume", page.text())
+        self.visit("jobs/night/pipeline", scoped)
+        self.box("a hidden job: failed")
+        self.assertTrue(page.until("return document.querySelectorAll('.history td .bad').length === 2"))
+
+        fixed.touch()
+        self.visit(f"runs/{old['id']}").sees("Resume the round")
+        self.assertNotIn("Run again", page.text())
+        page.press("Resume the round")
+        page.sees(r"(?s)The round of .* 2024 .*Runs again\s+bill")
+        page.press("Resume it")
+        page.sees("This step was repaired today")
+        self.assertNotRegex(page.text(), "Run again|Resume the round|Repeat as it was")
+        self.assertEqual([node.get(f"/api/v1/rounds/{run['round']}").json["status"] for run in (old, new)], ["success", "failed"])
 
     def test_editor(self):
         self.node.create(name="edited", schedule="@manually", command="true", params={"old": {"default": ""}})

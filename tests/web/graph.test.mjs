@@ -4,7 +4,7 @@ import {spawnSync} from "node:child_process";
 import {test} from "node:test";
 import {outputLines, readDeclarations, readOutputs, writeDeclarations} from "../../core/web/page/declarations.js";
 import {BOXES_MAX, commonName, fold, SPANS_MAX} from "../../core/web/page/graph/fold.js";
-import {brief, outcome, roundWords, tally, tallyWords} from "../../core/web/page/graph/steps.js";
+import {brief, keyIn, outcome, outputsAbove, roundWords, tally, tallyWords} from "../../core/web/page/graph/steps.js";
 
 const range = (n, from = 0) => Array.from({length: n}, (_, i) => from + i);
 const stepsOf = (parents) => parents.map((one) => ({parents: one}));
@@ -78,6 +78,14 @@ test("steps and rounds in words", () => {
   assert.equal(tallyWords(tally(steps.map(([step]) => step))), "2 failed, 1 to approve, 1 running, 1 blocked, 1 waiting, 2 succeeded");
   assert.deepEqual([{status: "running", reason: "approval"}, {status: "cancelled"}].map(roundWords), ["waits for approval", "was cancelled"]);
   assert.deepEqual([["load-010", "load-011"], ["a", "b"]].map(commonName), ["load-*", ""]);
+});
+
+test("the outputs above a step, and the keys of hidden steps", () => {
+  const step = (name, parents, outputs) => ({job_id: name, job_name: name, parents, outputs});
+  const steps = [step("a", [], {n: 1}), step("aside", [0], {n: 2}), step(null, [0]), step("b", [0, 2], {n: 3}), step("c", [3])];
+  assert.deepEqual([outputsAbove(steps, "c"), outputsAbove(steps, "a"), outputsAbove(steps, "gone")], [[["b.n", 3], ["a.n", 1]], [], []]);
+  assert.deepEqual(steps.map(keyIn(steps)), ["a", "aside", "hidden", "b", "c"]);
+  assert.equal(keyIn([...steps, step(null, [])])(steps[2]), null);
 });
 
 test("declarations pass through the editor's fields unchanged", () => {

@@ -1,4 +1,6 @@
-// Entry of the second script: parts/later.js loads it when somebody opens one of these views.
+// Entry of the second script: parts/later.js loads it when somebody opens one of these views or parts.
+export {Decide, Paused} from "./parts/decide.js";
+export {Ended, Repaired} from "./parts/ended.js";
 export {Adopt} from "./views/adopt.js";
 export {Audit} from "./views/audit.js";
 export {Backfill} from "./views/backfill.js";

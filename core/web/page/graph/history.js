@@ -4,7 +4,7 @@ import {useApi} from "../api.js";
 import {clock, count, day, duration, exactly} from "../words.js";
 import {useWidth} from "../parts/charts.js";
 import {Button, JobLink, Mark, Waiting} from "../parts/parts.js";
-import {brief, elapsed, markOf, roundMark, roundWords, tally, tallyWords} from "./steps.js";
+import {brief, elapsed, keyIn, markOf, roundMark, roundWords, tally, tallyWords} from "./steps.js";
 
 const [NAMES, COLUMN] = [150, 28]; // the least pixels for the names, and those for a round
 const ROUNDS_MAX = 30;
@@ -13,10 +13,12 @@ const MANY_STEPS = 300; // with more, the grid is read when a round begins or en
 
 /** For each round, the steps that it has of each box. */
 function cellsOf(rounds, boxes, steps) {
-  const boxOf = new Map(boxes.flatMap(({members}, box) => members.map((i) => [steps[i].job_id, box])));
+  const ofJob = keyIn(steps);
+  const boxOf = new Map(boxes.flatMap(({members}, box) => members.map((i) => [ofJob(steps[i]), box])));
   return rounds.map((round) => {
     const cells = boxes.map(() => []);
-    for (const step of round.steps) if (step.job_id) cells[boxOf.get(step.job_id)]?.push({...step});
+    const ofStep = keyIn(round.steps);
+    for (const step of round.steps) if (ofStep(step)) cells[boxOf.get(ofStep(step))]?.push({...step});
     return cells;
   });
 }
@@ -49,7 +51,7 @@ function Grid({rounds, boxes, steps, here, now}) {
   const row = ({label, members}, box) =>
     h("tr", {key: box},
       h("th", {scope: "row", title: label}, members.length === 1 && steps[members[0]].job_name ? h(JobLink, {name: label}) : label, members.length > 1 && h("span", {className: "tag"}, count(members.length, "step"))),
-      rounds.map((round, i) => h(Cell, {key: round.id, steps: cells[i][box], round, job: cells[i][box][0]?.job_id, isCut: isCut[i], now})),
+      rounds.map((round, i) => h(Cell, {key: round.id, steps: cells[i][box], round, job: cells[i][box][0]?.job_id, isCut: isCut[i] || !steps[members[0]].job_name, now})),
     );
   return h(Fragment, null,
     h("table", {className: "history"},

@@ -1,13 +1,17 @@
 // The dialog that resumes a round, with the daemon's preview of what will run.
 import {Fragment, h, useEffect, useState} from "../h.js";
-import {call, useApi} from "../api.js";
-import {count, some} from "../words.js";
+import {call, may, useApi} from "../api.js";
+import {now} from "../clock.js";
+import {count, exactly, some} from "../words.js";
 import {Field} from "../parts/form.js";
 import {Ask, explain, say, useRested} from "../parts/parts.js";
 import {nameOf} from "./steps.js";
 
 const ACTIONS = {mark_done: "Marked as done", run: "Runs again", follow: "Follows", keep: "Keeps its result"};
 const NAMED = 12;
+
+/** Resume and cancel need all steps in the caller's scope. */
+export const mayChange = (round) => may("operator", true) || (may("operator") && round.steps.every((step) => step.job_name));
 
 /** The answer to a dry run: {steps} or {error}; null before the first one. */
 function usePreview(path, body) {
@@ -23,6 +27,7 @@ function usePreview(path, body) {
 
 function Preview({steps, isCut}) {
   const changed = steps.filter((step) => step.changed && ["run", "follow"].includes(step.action));
+  const lacking = steps.filter((step) => step.missing_outputs?.length > 0);
   const names = (all) => some(all.map(nameOf), NAMED);
   return h(Fragment, null,
     h("dl", null,
@@ -32,6 +37,7 @@ function Preview({steps, isCut}) {
       }),
     ),
     isCut && h("p", {className: "quiet"}, "The round has more steps than this preview."),
+    lacking.length > 0 && h("p", {className: "notice"}, h("strong", null, `Missing outputs: ${some([...new Set(lacking.flatMap((step) => step.missing_outputs))], NAMED)}.`), ` Without them, ${names(lacking)} will fail.`),
     changed.length > 0 && h("p", {className: "notice"}, h("strong", null, `Changed since this round: ${names(changed)}.`), " Jobs run as they are now."),
   );
 }
@@ -51,7 +57,7 @@ export function Resume({round, from = null, done = null, onClose}) {
   };
   const title = done ? `Mark ${done.job_name} as done?` : from ? `Resume from ${from.job_name}?` : "Resume this round?";
   return h(Ask, {title, action: done ? "Mark it and resume" : "Resume it", isReady: Boolean(preview?.steps), onConfirm: send, onClose},
-    h("p", null, done && `${done.job_name} does not run, and counts as a success. `, "The round keeps its parameters, outputs and due time."),
+    h("p", null, done && `${done.job_name} does not run, and counts as a success. `, `The round of ${exactly(Date.parse(round.scheduled_time), now())} keeps its parameters, outputs and due time.`),
     (Array.isArray(declared) ? declared : Object.keys(declared)).map((name) =>
       h(Field, {key: name, label: `Output ${name}`, help: "Without it, a step that uses it fails."}, (common) =>
         h("textarea", {...common, rows: 1, onChange: (event) => setOutputs({...outputs, [name]: event.target.value})}),

@@ -14,6 +14,7 @@ const STATES = {
   success: ["good", "succeeded"],
   not_planned: ["off", "not planned"],
   disabled: ["off", "disabled"],
+  hidden: ["open", "see the round"],
   never: ["open", "no run yet"],
 };
 const ORDER = Object.keys(STATES);
@@ -28,6 +29,19 @@ export const markOf = (state) => STATES[state][0];
 export const urgency = (step) => ORDER.indexOf(stateOf(step));
 export const nameOf = (step) => step.job_name ?? "a hidden job";
 export const isOpen = ({status}) => status === "pending" || status === "running";
+
+/** Gives the key that finds a step in another list of steps. Hidden jobs have no id, so only a single one can be found. */
+export function keyIn(steps) {
+  const isSingle = steps.filter((step) => !step.job_name).length === 1;
+  return (step) => step.job_id || (isSingle && !step.job_name ? "hidden" : null);
+}
+
+/** The outputs of all steps above that of a job, the nearest first. @returns {[string, any][]} */
+export function outputsAbove(steps, job) {
+  const above = new Set(steps.find((step) => step.job_id === job)?.parents);
+  for (const i of above) for (const parent of steps[i].parents) above.add(parent);
+  return [...above].flatMap((i) => Object.entries(steps[i].outputs || {}).map(([name, one]) => /** @type {[string, any]} */ ([`${steps[i].job_name}.${name}`, one])));
+}
 
 /** The name of a box with these steps. */
 export const labelOf = (steps) => (steps.length === 1 ? nameOf(steps[0]) : commonName(steps.map(nameOf)) || "several jobs");

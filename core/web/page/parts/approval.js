@@ -1,9 +1,9 @@
 // A run that waits for approval: what is asked, and the decision.
 import {Fragment, h, useState} from "../h.js";
-import {call, may, server, useApi} from "../api.js";
+import {may, server, useApi} from "../api.js";
 import {capital, distance, when} from "../words.js";
-import {Action, Ask, say} from "./parts.js";
-import {Values} from "./values.js";
+import {Later} from "./later.js";
+import {Action} from "./parts.js";
 
 const LISTED = 10; // in the overview
 
@@ -13,24 +13,11 @@ function obstacle({role, others_only: isForOthers, requested_by: authors}) {
   return isForOthers && authors?.includes(server.caller?.name) ? "You started it, so another person must approve it." : "";
 }
 
-function Decide({run, verb, now, onClose}) {
-  const [comment, setComment] = useState("");
-  const isYes = verb === "approve";
-  const send = async () => {
-    await call("POST", `executions/${run.id}/${verb}`, comment ? {comment} : {});
-    say(`${run.job_name} is ${verb}d.`, {href: `#/runs/${run.id}`, text: "See the run"});
-  };
-  return h(Ask, {title: `${capital(verb)} ${run.job_name}?`, action: `${capital(verb)} it`, onConfirm: send, onClose},
-    h("p", null, `The run of ${when(Date.parse(run.scheduled_time), now)} ${isYes ? "starts" : "is cancelled, and the steps below it are blocked"}. The audit log records your decision.`),
-    h(Values, {title: "Parameters", of: run.params, level: "h3"}),
-    h("label", {className: "comment"}, "Comment, if you like", h("input", {value: comment, autoComplete: "off", onChange: (event) => setComment(event.target.value)})),
-  );
-}
-
 /** The request of a run, with the buttons for who may decide. `isNamed`: the view is not that of the run. */
 export function Approval({run, isNamed = false, now}) {
   const [verb, setVerb] = useState("");
   const {approval, job_name: name} = run;
+  if (approval?.state === "approved" && run.status === "pending" && run.attempts.length === 0) return h(Later, {part: "Paused", job: run.job_id, now});
   if (approval?.state !== "waiting") return null;
   const button = (one, more) => h(Action, {needs: approval.role, "aria-label": `${capital(one)} ${name}`, onClick: () => setVerb(one), ...more}, capital(one));
   return h("div", {className: "notice title"},
@@ -41,7 +28,7 @@ export function Approval({run, isNamed = false, now}) {
       obstacle(approval),
     ),
     h("div", {className: "actions"}, !obstacle(approval) && button("approve", {primary: true}), button("refuse")),
-    verb && h(Decide, {run, verb, now, onClose: () => setVerb("")}),
+    verb && h(Later, {part: "Decide", run, verb, now, onClose: () => setVerb("")}),
   );
 }
 

@@ -28,14 +28,16 @@ function load() {
   return loading;
 }
 
+/** The part of later.js with the name `part`. It gets the other properties. */
+export function Later({part, ...props}) {
+  const [state, setState] = useState(views ? "ready" : "loading");
+  useEffect(() => {
+    if (state === "loading") load().then(() => setState("ready"), () => setState("failed"));
+  }, [state]);
+  if (state === "ready") return h(views[part], props);
+  if (state === "loading") return null;
+  return h("p", {className: "problem", role: "alert"}, "This part of the page could not be loaded. ", h("button", {type: "button", onClick: () => setState("loading")}, "Try again"));
+}
+
 /** The view with this name in later.js. */
-export const later = (name) =>
-  function Later(props) {
-    const [state, setState] = useState(views ? "ready" : "loading");
-    useEffect(() => {
-      if (state === "loading") load().then(() => setState("ready"), () => setState("failed"));
-    }, [state]);
-    if (state === "ready") return h(views[name], props);
-    if (state === "loading") return null;
-    return h("p", {className: "problem", role: "alert"}, "This part of the page could not be loaded. ", h("button", {type: "button", onClick: () => setState("loading")}, "Try again"));
-  };
+export const later = (part) => (props) => h(Later, {part, ...props});

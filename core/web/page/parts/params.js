@@ -10,7 +10,7 @@ const errorOf = (problem, pointer) => problem?.errors?.filter((one) => one.field
 function helpOf({type, description, pattern, min, max, job, default: preset}) {
   const range = [min !== undefined && `from ${valueText(min)}`, max !== undefined && `up to ${valueText(max)}`].filter(Boolean).join(" ");
   const rule = [{number: "a number", date: "a date such as 2026-12-31", json: "JSON"}[type], range, pattern && `matches ${pattern}`].filter(Boolean).join(", ");
-  const origin = job && `Declared by ${job}. Empty: as in the round that this run repairs${preset === undefined ? "" : `, or else ${valueText(preset)}`}`;
+  const origin = job && `Declared by ${job}. Empty: as in the job's newest round if this run repairs it${preset === undefined ? "" : `, or else ${valueText(preset)}`}`;
   return [description?.replace(/\.$/, ""), rule && capital(rule), origin].filter(Boolean).map((one) => `${one}.`).join(" ");
 }
 
@@ -46,7 +46,7 @@ export function useValues(job, problem, options = {}) {
   const fields = h(Fragment, null,
     params.map((one) => h(Param, {key: one.name, ...one, error: errorOf(problem, `/params/${one.name}`), onChange: type(one.name)})),
     outputs.map((name) =>
-      h(Field, {key: name, label: `Output ${name}`, help: "Empty: as in the round that this run repairs. Without such a round the run fails.", error: errorOf(problem, `/outputs/${name}`)}, (common) =>
+      h(Field, {key: name, label: `Output ${name}`, help: "Empty: as in the job's newest round if this run repairs it, or else the run fails.", error: errorOf(problem, `/outputs/${name}`)}, (common) =>
         h("textarea", {...common, rows: 1, value: typed.get(name) || "", onChange: (event) => type(name)(event.target.value)}),
       ),
     ),

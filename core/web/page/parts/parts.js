@@ -111,10 +111,10 @@ export function Said() {
   );
 }
 
-/** Why something was refused, with the fields. */
+/** Why something was refused, with the fields. The page cannot force a replay, so it leaves that advice out. */
 export function explain(problem) {
   if (problem.errors?.length) return problem.errors.map((one) => (one.field ? `${field(one.field)}: ${one.message}` : one.message)).join("; ");
-  return problem.status ? problem.message || problem.detail : "No answer from the server.";
+  return problem.status ? (problem.message || problem.detail)?.replace(/, so it needs force.*/, "") : "No answer from the server.";
 }
 
 /** Does something and says so; says why not where it is refused. Gives null then. */

@@ -4,7 +4,7 @@ import {call, useAccess, useApi} from "../api.js";
 import {count, editable, exactly, readTime, zoneName} from "../words.js";
 import {errorAt, Field} from "../parts/form.js";
 import {useValues} from "../parts/params.js";
-import {act, Action, Check, explain, say, useRested, Waiting} from "../parts/parts.js";
+import {act, Action, Check, explain, joined, say, useRested, Waiting} from "../parts/parts.js";
 
 const MINUTE = 60000;
 const DAY = 24 * 60 * MINUTE;
@@ -28,12 +28,14 @@ function usePlan(name, question) {
 function Plan({data, error, now}) {
   if (error) return h("p", {className: "problem"}, explain(error));
   if (!data) return null;
-  const {slots, total, left_out: others} = data;
+  const {slots, total, left_out: others, failed_rounds: failed = []} = data;
   return h(Fragment, null,
     h("p", {className: "sentence"}, total ? count(total, "run") : others ? "Nothing is left to run" : "It was not due in this time"),
     h("ol", {className: "lines next5"}, slots.slice(0, SHOWN).map((one) => h("li", {key: one}, exactly(Date.parse(one), now)))),
     total > SHOWN && h("p", {className: "quiet"}, `and ${count(total - SHOWN, "more", "more")}, the last ${exactly(Date.parse(slots.at(-1)), now)}`),
     others > 0 && h("p", {className: "quiet"}, `${count(others, "time")} ${others === 1 ? "is" : "are"} left out: a run has succeeded or is running, or a calendar excludes it.`),
+    failed.length > 0 &&
+      h("p", {className: "notice"}, h("strong", null, "A later step has failed in rounds that are left out."), " Resume them: ", joined(failed.map((id, i) => h("a", {href: `#/rounds/${id}`}, `round ${i + 1}`)))),
   );
 }
 

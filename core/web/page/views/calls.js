@@ -25,16 +25,18 @@ function Add({job, now, onClose}) {
   const send = async () => {
     const at = readTime(draft.when, now, true);
     const time = at ? {at: new Date(at).toISOString()} : {delay: draft.when.trim() || "0s"};
-    const {keys, replaced} = await call("POST", `jobs/${job.id}/calls`, {...(draft.key && {key: draft.key}), ...time, ...(draft.group && {group: draft.group}), ...values.body}).catch((error) => {
+    const old = draft.key && !draft.group ? await call("GET", `jobs/${job.id}/calls/${encodeURIComponent(draft.key)}`).catch(() => null) : null; // the POST says what is wrong
+    const group = draft.group || (old?.status === "waiting" && old.group);
+    const {keys, replaced} = await call("POST", `jobs/${job.id}/calls`, {...(draft.key && {key: draft.key}), ...time, ...(group && {group}), ...values.body}).catch((error) => {
       setProblem(error);
       throw error;
     });
-    say(`The call ${keys[0]} is saved${replaced ? ", in the place of the one with this key" : ""}.`);
+    say(`The call ${keys[0]} is saved${group ? ` in the group ${group}` : ""}${replaced ? ", in the place of the one with this key" : ""}.`);
   };
   return h(Ask, {title: `Call ${job.name}`, action: "Add it", isReady: values.isReady, onConfirm: send, onClose},
     field("key", "Its key", "The key of a waiting call changes that call. Empty: it gets a new one."),
     field("when", "When", `A delay such as 72h, or a time such as tomorrow 9:00 (${zoneName()}). Empty: now.`),
-    field("group", "Its group", "Groups take turns."),
+    field("group", "Its group", "Groups take turns. Empty: a waiting call with this key keeps its group."),
     values.fields,
   );
 }
@@ -77,10 +79,11 @@ function List({job, query, now}) {
   const onRemove = ({key, status}) =>
     setAsked({title: `Remove the call ${key}?`, action: "Remove it", text: "It will not run.",
       work: status === "failed" ? change("drop", {keys: [key]}, "dropped") : () => act("DELETE", `${path}/${encodeURIComponent(key)}`, undefined, () => say(`The call ${key} is deleted.`))});
+  const hasMany = failed > 0 && !filter.key; // a key shows one call, which has its own buttons
   const actions = h(Fragment, null,
     h(Action, {primary: true, onClick: () => setAsked({isAdding: true})}, "Add a call"),
-    failed > 0 && h(Action, {onClick: () => setAsked({title: `Repeat ${allWords}?`, action: "Repeat them", text: "Each runs again, with its idempotency key.", work: change("repeat", all, "will run again")})}, "Repeat the failed"),
-    failed > 0 && h(Action, {onClick: () => setAsked({title: `Drop ${allWords}?`, action: "Drop them", text: "They will not run, and cannot be brought back.", work: change("drop", all, "dropped")})}, "Drop the failed"),
+    hasMany && h(Action, {onClick: () => setAsked({title: `Repeat ${allWords}?`, action: "Repeat them", text: "Each runs again, with its idempotency key.", work: change("repeat", all, "will run again")})}, "Repeat the failed"),
+    hasMany && h(Action, {onClick: () => setAsked({title: `Drop ${allWords}?`, action: "Drop them", text: "They will not run, and cannot be brought back.", work: change("drop", all, "dropped")})}, "Drop the failed"),
   );
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), " / ", h(JobLink, {name: job.name})),

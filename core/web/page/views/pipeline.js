@@ -5,7 +5,7 @@ import {count, duration, exactly, number} from "../words.js";
 import {Graph, useBoxes} from "../graph/graph.js";
 import {History} from "../graph/history.js";
 import {StepList} from "../graph/list.js";
-import {brief, elapsed, nameOf, roundMark, roundWords} from "../graph/steps.js";
+import {brief, elapsed, keyIn, nameOf, roundMark, roundWords} from "../graph/steps.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {JobLink, Mark, Title, Waiting} from "../parts/parts.js";
 import {Table} from "../parts/table.js";
@@ -18,8 +18,9 @@ const Newest = ({round, now}) =>
 
 /** The jobs with their state in the round. The last result of a job would not show that it runs, or that it is blocked. */
 function inRound(jobs, round) {
-  const steps = new Map(round?.steps.filter((step) => step.job_id).map((step) => [step.job_id, step]));
-  return jobs.map((job) => ({status: job.last_status, ...steps.get(job.job_id), conditions: undefined, ...job, ...(job.enabled === false && {status: "disabled"})}));
+  const [ofStep, ofJob] = [round?.steps || [], jobs].map(keyIn);
+  const steps = new Map(round?.steps.filter(ofStep).map((step) => [ofStep(step), step]));
+  return jobs.map((job) => ({status: job.job_name ? job.last_status : "hidden", ...steps.get(ofJob(job)), conditions: undefined, ...job, ...(job.enabled === false && {status: "disabled"})}));
 }
 
 function Whole({name, pipeline, round, now}) {

@@ -5,9 +5,10 @@ import {capital, clockSeconds, count, duration, exactly, number} from "../words.
 import {Graph, useBoxes} from "../graph/graph.js";
 import {History} from "../graph/history.js";
 import {StepLink, StepList} from "../graph/list.js";
-import {Resume} from "../graph/resume.js";
+import {mayChange, Resume} from "../graph/resume.js";
 import {elapsed, isOpen, markOf, nameOf, outcome, roundMark, roundWords, stateOf, tally, tallyWords} from "../graph/steps.js";
 import {ApprovalOf} from "../parts/approval.js";
+import {Paused} from "../parts/decide.js";
 import {Choice} from "../parts/form.js";
 import {act, Action, Confirm, Facts, JobLink, joined, Mark, say, Title, Waiting} from "../parts/parts.js";
 import {Values} from "../parts/values.js";
@@ -15,7 +16,6 @@ import {Values} from "../parts/values.js";
 const NOTICES = 3; // steps that wait for approval
 const LINKED = 8; // parents of a step
 const TRIGGERS = {manual: "by hand", backfill: "by a backfill", replay: "as a replay", catchup: "late, after a missed time", call: "by a call"};
-const REPAIRABLE = ["failed", "cancelled", "blocked"];
 
 function facts(round, now) {
   const ms = elapsed(round, now);
@@ -104,9 +104,8 @@ function Cancel({round, onClose}) {
 }
 
 function Head({round, counts, onAsk}) {
-  const isBroken = counts.some(([state]) => REPAIRABLE.includes(state));
-  const actions = h(Fragment, null,
-    isBroken && !round.lost_parts && h(Action, {primary: true, onClick: () => onAsk({resume: {}})}, "Resume"),
+  const actions = mayChange(round) && h(Fragment, null,
+    round.can_resume && h(Action, {primary: true, onClick: () => onAsk({resume: {}})}, "Resume"),
     isOpen(round) && h(Action, {onClick: () => onAsk({isCancel: true})}, "Cancel the round"),
   );
   return h(Fragment, null,
@@ -125,6 +124,7 @@ function Whole({round, first, now}) {
   const box = boxes[chosen];
   const members = useMemo(() => box?.members.map((i) => steps[i]), [box, steps]);
   const waiting = useMemo(() => steps.filter((step) => stateOf(step) === "approval" && step.execution_id).slice(0, NOTICES), [steps]);
+  const approved = useMemo(() => steps.filter((step) => step.needs_approval && step.status === "pending" && step.reason !== "approval" && !step.started_at).slice(0, NOTICES), [steps]);
   const span = useSpan(steps, now);
   const choose = (i) => setJob(i < 0 ? null : (steps[boxes[i].members[0]].job_id ?? `${boxes[i].members[0]}`));
   const [inner, setInner] = useState(first); // the job of a step within a box of many
@@ -135,9 +135,10 @@ function Whole({round, first, now}) {
     round.lost_parts && h("p", {className: "notice"}, "Parts of this round are no longer stored, so it cannot be resumed."),
     round.is_truncated && h("p", {className: "notice"}, "This round is too large to show in full: some steps, lines or outputs are left out."),
     waiting.map(({execution_id: id}) => h(ApprovalOf, {key: id, id, now})),
+    approved.map(({job_id: id}) => h(Paused, {key: id, job: id, now})),
     h(Graph, {steps, boxes, chosen, onChoose: choose, now}),
     h(Chosen, {box, inner},
-      step && h(Step, {step, steps, mayResume: !round.lost_parts, onResume: (resume) => setAsked({resume}), now}),
+      step && h(Step, {step, steps, mayResume: !round.lost_parts && mayChange(round), onResume: (resume) => setAsked({resume}), now}),
       members?.length > 1 && h("div", {className: "members"}, h("h2", null, `${box.label}: ${tallyWords(tally(members))}`), h(StepList, {key: box.label, steps: members, span, onChoose: setInner, now})),
     ),
     h(Values, {title: "Parameters", of: round.params}),

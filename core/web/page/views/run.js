@@ -3,12 +3,12 @@ import {Fragment, h, useEffect, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {about, beyondExit, clockSeconds, distance, duration, isAway, kind, owner, result, sentence, when} from "../words.js";
 import {Approval, decision} from "../parts/approval.js";
-import {act, Action, cancel, Confirm, disable, Facts, joined, Mark, RunLinks, runNow, sayStarted, Title, Waiting} from "../parts/parts.js";
+import {Later} from "../parts/later.js";
+import {Action, cancel, disable, Facts, joined, Mark, RunLinks, Title, Waiting} from "../parts/parts.js";
 import {Output} from "../parts/output-box.js";
 import {GiveUp, polling, Rollout, RolloutActions} from "../parts/rollout.js";
 import {Round} from "../parts/round.js";
 import {Values} from "../parts/values.js";
-import {yaml} from "../yaml.js";
 
 const TRIGGERS = {manual: "Started by hand", backfill: "Backfill for", replay: "Repeated for", dependency: "Round of", call: "Called for"};
 
@@ -65,32 +65,28 @@ function facts(run, good, now) {
   ];
 }
 
-/** What a repetition would run, asked of the daemon before. */
-function Repeat({run, plan, now, onClose}) {
-  const repeat = () => act("POST", `executions/${run.id}/replay`, undefined, sayStarted);
-  return h(Confirm, {title: "Repeat this run as it was?", action: "Repeat it", otherwise: "Not now", onConfirm: repeat, onClose},
-    h("p", null, `It counts as the run of ${when(Date.parse(plan.scheduled_time), now)}, with version ${plan.job_version} of the job:`),
-    h("pre", {className: "code"}, yaml(plan.config)),
-    h("p", null, "\"Run again\" takes the job as it is now, and the present time."),
-  );
-}
-
 /** A run on one host can be given up while that host is lost. */
 function LostHost({run: {id, host}}) {
   const {data} = useApi(`hosts/${encodeURIComponent(host)}`, {topics: ["host"]});
   return data?.status === "lost" && h(GiveUp, {id, host});
 }
 
-function Actions({run, now}) {
-  const [plan, setPlan] = useState(null);
-  const isLive = run.status === "running" || run.status === "pending";
+const isOpen = ({status}) => status === "running" || status === "pending";
+
+/** The call or else the round of a run that did not succeed. They say whether the failure still needs a repair. */
+function useCause(run) {
+  const isBroken = run && !isOpen(run) && run.status !== "success" && !owner(run).isNotifier;
+  const path = isBroken && (run.call ? `jobs/${run.job_id}/calls/${encodeURIComponent(run.call.key)}` : run.round && `rounds/${run.round}`);
+  return useApi(path || null, {topics: [run?.call ? "run" : "round"]});
+}
+
+function Actions({run, cause, now}) {
+  const isLive = isOpen(run);
   return h(Fragment, null,
     run.hosts?.total > 0 && h(RolloutActions, {run}),
     isLive && run.host && h(LostHost, {run}),
-    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : h(Action, {primary: run.reason !== "parent" && !run.hosts, onClick: () => runNow(run.job_name, run.id)}, run.reason === "parent" ? "Run it anyway" : "Run again"),
-    !isLive && (run.attempts.length > 0 || run.hosts?.total > 0) && h(Action, {onClick: () => act("POST", `executions/${run.id}/replay?dry_run=true`, undefined, setPlan)}, "Repeat as it was"),
+    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : h(Later, {part: "Ended", run, cause, now}),
     h(Action, {onClick: () => disable(run.job_name)}, "Disable the job"),
-    plan && h(Repeat, {run, plan, now, onClose: () => setPlan(null)}),
   );
 }
 
@@ -104,12 +100,14 @@ export function Run({name: id, query, now}) {
   useEffect(() => setQueued(reasonNow === "lock"), [reasonNow]);
   const {name, href, isNotifier} = owner(run || {job_name: ""});
   const good = useApi(run && !isNotifier && run.status !== "success" ? `jobs/${run.job_id}/executions?status=success&limit=1` : null, {topics: []}).data?.executions[0];
+  const cause = useCause(run);
   if (!run) return h(Waiting, {what: "run with this id", error});
   const title = sentence(run, now);
   const reason = run.exit_code === null ? run.error && !title.includes(run.error) && run.error : beyondExit(run);
   return h(Fragment, null,
     h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href}, name)),
-    h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
+    h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
+    cause.path && h(Later, {part: "Repaired", run, cause, now}),
     h(Facts, {of: facts(run, good, now)}),
     h(Approval, {run, now}),
     h(Values, {title: "Parameters", of: run.params}),

@@ -1,0 +1,37 @@
+// The dialog that approves or refuses a run, and the pause that holds an approved run back.
+import {h, useState} from "../h.js";
+import {call, useApi} from "../api.js";
+import {capital, when} from "../words.js";
+import {outputsAbove} from "../graph/steps.js";
+import {Ask, say} from "./parts.js";
+import {pauseTerms, usePauses} from "./pauses.js";
+import {Values} from "./values.js";
+
+const OUTPUTS = 20; // in the dialog
+
+/** `job`: its id. */
+export function Paused({job: id, now}) {
+  const {data: job} = useApi(`jobs/${id}`, {topics: ["job", "cluster"]});
+  const pause = usePauses().find((one) => one.id === job?.health.pause);
+  return pause ? h("p", {className: "notice"}, h("strong", null, `${job.name} is paused`), ` ${pauseTerms(pause, now)}. An approved run starts when the pause ends.`) : null;
+}
+
+export function Decide({run, verb, now, onClose}) {
+  const [comment, setComment] = useState("");
+  const {data: job} = useApi(`jobs/${run.job_id}`, {topics: ["job"]});
+  const {data: round} = useApi(run.round ? `rounds/${run.round}` : null, {topics: []});
+  const outputs = round ? outputsAbove(round.steps, run.job_id) : [];
+  const isYes = verb === "approve";
+  const send = async () => {
+    await call("POST", `executions/${run.id}/${verb}`, comment ? {comment} : {});
+    say(`${run.job_name} is ${verb}d.`, {href: `#/runs/${run.id}`, text: "See the run"});
+  };
+  return h(Ask, {title: `${capital(verb)} ${run.job_name}?`, action: `${capital(verb)} it`, onConfirm: send, onClose},
+    h("p", null, `The run of ${when(Date.parse(run.scheduled_time), now)} ${isYes ? "may start" : "is cancelled, and the steps below it are blocked"}. The audit log records your decision.`),
+    isYes && h(Paused, {job: run.job_id, now}),
+    job?.version > run.job_version && h("p", {className: "notice"}, h("strong", null, "The job has changed since."), ` This run keeps version ${run.job_version}; the job has version ${job.version}.`),
+    h(Values, {title: "Parameters", of: run.params, level: "h3"}),
+    h(Values, {title: `Outputs of the steps before it${outputs.length > OUTPUTS ? `, ${OUTPUTS} of ${outputs.length}` : ""}`, of: Object.fromEntries(outputs.slice(0, OUTPUTS)), level: "h3"}),
+    h("label", {className: "comment"}, "Comment, if you like", h("input", {value: comment, autoComplete: "off", onChange: (event) => setComment(event.target.value)})),
+  );
+}

@@ -1,0 +1,66 @@
+// What can be done after a run has ended. A plain trigger neither repeats a call nor repairs the round of the run, so these have their own buttons.
+import {Fragment, h, useState} from "../h.js";
+import {exactly, when} from "../words.js";
+import {mayChange, Resume} from "../graph/resume.js";
+import {isOpen} from "../graph/steps.js";
+import {act, Action, Confirm, runNow, say, sayStarted} from "./parts.js";
+import {yaml} from "../yaml.js";
+
+/** The step of a run that did not succeed, and what has become of it since. */
+function since(run, round) {
+  const step = round?.steps.find((one) => one.job_id === run.job_id);
+  const isRepaired = step?.status === "success";
+  return {step, isRepaired, isResumed: step && round.resumes > 0 && (isRepaired || isOpen(step) || step.status === "waiting")};
+}
+
+const hasFailedCall = (run, call) => call?.status === "failed" && call.idempotency_key === run.idempotency_key;
+
+/** Says that the failure of a run is out of date. `cause`: the answer about its call, or else its round; none after a success. */
+export function Repaired({run, cause, now}) {
+  const notice = (text, href = "") => h("p", {className: "notice going"}, h("strong", null, text), " ", href && h("a", {href}, "See the step"));
+  if (run.call) return run.status === "failed" && cause.error?.status === 404 && notice("The call has since succeeded, or was removed.");
+  const {step, isRepaired, isResumed} = since(run, cause.data);
+  if (!isRepaired && !isResumed) return null;
+  const time = step.completed_at ? ` ${exactly(Date.parse(step.completed_at), now)}` : "";
+  return notice(isRepaired ? `This step was ${step.marked_done ? "marked as done" : "repaired"}${time}.` : "A resume is repeating this step.", `#/rounds/${run.round}?step=${run.job_id}`);
+}
+
+/** What a repetition would run, asked of the daemon before. */
+function Repeat({run, plan, now, onClose}) {
+  const repeat = () => act("POST", `executions/${run.id}/replay`, undefined, sayStarted);
+  return h(Confirm, {title: "Repeat this run as it was?", action: "Repeat it", otherwise: "Not now", onConfirm: repeat, onClose},
+    h("p", null, `It counts as the run of ${when(Date.parse(plan.scheduled_time), now)}, with version ${plan.job_version} of the job:`),
+    h("pre", {className: "code"}, yaml(plan.config)),
+    plan.warnings?.map((text) => h("p", {key: text, className: "notice"}, text)),
+  );
+}
+
+function Main({run, cause, onResume}) {
+  const primary = !run.hosts;
+  if (run.idempotency_key) {
+    const repeat = () => act("POST", `jobs/${run.job_id}/calls/repeat`, {keys: [run.call.key]}, (answer) => say(answer.count ? "The call will run again." : "The call is no longer failed."));
+    return run.call && hasFailedCall(run, cause.data) && h(Action, {primary, onClick: repeat}, "Repeat the call");
+  }
+  const round = cause.data;
+  if (cause.path && !round && cause.error?.status !== 404) return null; // not known yet
+  const {isRepaired, isResumed} = since(run, round);
+  const isStep = round ? round.steps.length > 1 : !cause.path && run.round && run.parents?.length > 0;
+  if (!isStep && !isRepaired && !isResumed)
+    return h(Action, {primary: primary && run.reason !== "parent", onClick: () => runNow(run.job_name, run.id)}, run.reason === "parent" ? "Run it anyway" : "Run again");
+  if (round?.can_resume && mayChange(round) && !isRepaired && !isResumed) return h(Action, {primary, onClick: onResume}, "Resume the round");
+  return h("a", {className: "button", href: `#/rounds/${run.round}?step=${run.job_id}`}, "See the round");
+}
+
+/** The buttons. `cause` is as for Repaired. */
+export function Ended({run, cause, now}) {
+  const [asked, setAsked] = useState(null); // {plan} of a replay, or {isResume}
+  const onClose = () => setAsked(null);
+  const isRefused = run.call ? hasFailedCall(run, cause.data) : since(run, cause.data).isResumed;
+  return h(Fragment, null,
+    h(Main, {run, cause, onResume: () => setAsked({isResume: true})}),
+    !isRefused && (run.attempts.length > 0 || run.hosts?.total > 0) &&
+      h(Action, {onClick: () => act("POST", `executions/${run.id}/replay?dry_run=true`, undefined, (plan) => setAsked({plan}))}, "Repeat as it was"),
+    asked?.plan && h(Repeat, {run, plan: asked.plan, now, onClose}),
+    asked?.isResume && cause.data && h(Resume, {round: cause.data, onClose}),
+  );
+}
