@@ -4,7 +4,7 @@
 #   sh tests/run.sh           everything, as CI does
 #   sh tests/run.sh quick     the release build: unit tests, linters and the basic integration tests
 #   sh tests/run.sh long      the release build: ten minutes each of the laws, from a random seed, and of the simulator; five of disasters;
-#                             ten of faults with agents; the mutants; heavy peers, such as Keycloak; and some hours of other platforms
+#                             ten of faults with agents; the mutants; large snapshots and files; heavy peers, such as Keycloak; and some hours of other platforms
 #
 # There are three builds: release (gcc); everything with ASan and UBSan, and the fuzz targets (clang); the parts with threads with TSan
 # (gcc; CHRONOS_ONLY_TESTS in CMakePresets.json names them). Most tests wait more than they compute, so the builds follow each other during
@@ -140,6 +140,7 @@ if [ "$mode" = long ]; then
     export CHRONOS_LAWS_SEED="${CHRONOS_LAWS_SEED:-random}" CHRONOS_LAWS_SECONDS="${CHRONOS_LAWS_SECONDS:-600}" SIM_SECONDS="${SIM_SECONDS:-600}"
     export CHRONOS_TEST_SEEDS="${CHRONOS_TEST_SEEDS:-200}"
     suite build -R '^integration\.(laws|store_repair)|^sim\.explore'
+    suite build -L long
     check "mutants" tests/sim/mutants.sh
     check "simulator with hosts" build/bin/chronos-sim --start 2000000000000 --seconds "$SIM_SECONDS"
     check "copies of 10,000 hosts" env CHRONOS_TEST_SCALE=full build/tests/test_scheduler_copies
@@ -171,7 +172,7 @@ if [ "$mode" = long ]; then
     finish
 fi
 
-begin release-tests suite build -j $((4 * jobs)) -LE sanitized
+begin release-tests suite build -j $((4 * jobs)) -LE 'sanitized|long'
 begin sanitized-build check "sanitized build" build fuzz nice
 end sanitized-build
 begin sanitized-tests suite build-fuzz -j $((3 * jobs)) -LE fuzz

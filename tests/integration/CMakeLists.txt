@@ -1,11 +1,12 @@
 # Tests of the real daemon from a client's view; the environment selects the storage backend.
 
-# chronos_integration_test(<name> [ONCE] [RELEASE] [BUILDS] [TIMEOUT s]). ONCE: the test does not depend on the storage backend. RELEASE: it
-# is not for sanitized builds. BUILDS: it compiles on all processors, and "quick" omits it. Tests that may take longest start first.
+# chronos_integration_test(<name> [ONCE] [RELEASE] [BUILDS] [LONG] [TIMEOUT s]). ONCE: the test does not depend on the storage backend.
+# RELEASE: it is not for sanitized builds. BUILDS: it compiles on all processors, and "quick" omits it. LONG: it works with large amounts of
+# data, and only "long" runs it. Tests that may take longest start first.
 #
 # Each test runs once on each backend: in the whole run, LMDB is for the sanitized build, and the release build omits the label "sanitized".
 function(chronos_integration_test name)
-  cmake_parse_arguments(arg "ONCE;RELEASE;BUILDS" "TIMEOUT" "" ${ARGN})
+  cmake_parse_arguments(arg "ONCE;RELEASE;BUILDS;LONG" "TIMEOUT" "" ${ARGN})
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 300)
   endif()
@@ -27,6 +28,9 @@ function(chronos_integration_test name)
     if(arg_BUILDS)
       list(APPEND labels slow)
     endif()
+    if(arg_LONG)
+      list(APPEND labels long)
+    endif()
     set(deadline_s 30)
     if(CHRONOS_SANITIZE) # several times slower
       set(deadline_s 90)
@@ -43,7 +47,7 @@ file(GLOB files CONFIGURE_DEPENDS test_*.py)
 foreach(file ${files})
   get_filename_component(name ${file} NAME_WE)
   string(REPLACE "test_" "" name ${name})
-  # "# ctest: once timeout=600" in the first lines of a file sets its options. "release": not in sanitized builds; "builds": see above.
+  # "# ctest: once timeout=600" in the first lines of a file sets its options. "release": not in sanitized builds; "builds", "long": see above.
   file(STRINGS ${file} options REGEX "^# ctest:" LIMIT_COUNT 1)
   set(arguments "")
   if(options MATCHES "release" AND CHRONOS_SANITIZE)
@@ -57,6 +61,9 @@ foreach(file ${files})
   endif()
   if(options MATCHES "builds")
     list(APPEND arguments BUILDS)
+  endif()
+  if(options MATCHES "long")
+    list(APPEND arguments LONG)
   endif()
   if(options MATCHES "timeout=([0-9]+)")
     list(APPEND arguments TIMEOUT ${CMAKE_MATCH_1})

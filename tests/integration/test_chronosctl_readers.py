@@ -1,6 +1,6 @@
 """Each reader of chronosctl refuses or finishes its worst inputs within 2 s of processor time and 200 MB; files of jobs within 5 s
 and 400 MB."""
-# ctest: once release
+# ctest: once release long
 import json
 import os
 import socket

@@ -1,4 +1,4 @@
-# ctest: once release timeout=900
+# ctest: once release long timeout=900
 """A snapshot is being sent, and a node dies, stops, hands over or has no space: all nodes reach the same state, and every data directory
 is valid afterwards.
 

@@ -1,4 +1,4 @@
-# ctest: once release timeout=600
+# ctest: once release long timeout=600
 """Snapshots for nodes that need entries which are no longer in the log."""
 import concurrent.futures
 import os
