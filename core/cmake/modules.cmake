@@ -11,10 +11,10 @@ function(chronos_module name)
   if(CHRONOS_SANITIZE AND name MATCHES "^(agent|api|backup|config|cron|ctl|history|job|membership|oidc)$")
     target_compile_options(chronos_${name} PRIVATE -O0)
   endif()
-  # No figure of the benchmarks depends on this code, and -Os makes it smaller (packaging/README.md, "Measured").
+  # This code limits no figure of the benchmarks, and -Os makes it smaller (packaging/README.md, "Measured").
   foreach(source ${sources})
     if(CHRONOS_OPTIMISES AND "${name}/${source}" MATCHES
-        "^(backup|cluster|config|cron|history|isolation|membership|oidc|sandbox|secrets|api/(access|cluster|cron|hosts|monitoring|openapi|resources|runs))/")
+        "^(backup|cluster|config|cron|history|isolation|membership|oidc|sandbox|secrets|api/(access|calls|cluster|cron|hosts|monitoring|openapi|resources|runs))/")
       set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -Os)
     endif()
   endforeach()
