@@ -29,19 +29,16 @@ static int teardown(void **state)
     return 0;
 }
 
-/* Proposes jobs [from, to), as many at a time as the cluster accepts. */
+/* Proposes jobs [from, to), some hundreds at a time: a slow build cannot apply thousands within a proposal's deadline.
+ */
 static void propose_range(struct node *node, uint64_t from, uint64_t to)
 {
-    uint64_t n = from;
+    enum { AT_ONCE = 250 };
     struct error err;
-    while (n < to) {
-        enum status status = node_propose(node, PROPOSE_CLIENT, n, &err);
-        if (status == STATUS_OK) {
-            n++;
-            continue;
-        }
-        assert_int_equal(status, STATUS_OVERLOADED);
-        node_turn(node);
+    for (uint64_t n = from; n < to; n++) {
+        assert_int_equal(node_propose(node, PROPOSE_CLIENT, n, &err), STATUS_OK);
+        if ((n + 1 - from) % AT_ONCE == 0)
+            WAIT_UNTIL(node, node->done >= n + 1 - from);
     }
     WAIT_UNTIL(node, node->done >= to - from);
 }
