@@ -30,6 +30,13 @@ static inline const char *plugin_parameter_get(const struct chronos_run *run, co
     return NULL;
 }
 
+/* Whether run->params[index] holds a secret. */
+static inline int plugin_param_holds_secret(const struct chronos_run *run, uint32_t index)
+{
+    return CHRONOS_HAS(run, struct chronos_run, holds_secret) && run->holds_secret != NULL &&
+           run->holds_secret[index] != 0;
+}
+
 enum { PLUGIN_PARAMETER_VARIABLE_SIZE = 96 };
 
 /* Returns `out`, with the name of the environment variable for a parameter: CHRONOS_PARAM_REGION for "region". */
