@@ -199,6 +199,8 @@ void wire_put_result(struct buffer *out, const struct chronos_result *result)
     put_i64(out, result->retry_after_ms);
     wire_put_text(out, result->message);
     put_pairs(out, result->attributes, result->n_attributes);
+    wire_put_text(out, result->cause);
+    put_u64(out, result->flags);
 }
 
 struct chronos_result wire_take_result(struct reader *body)
@@ -211,6 +213,8 @@ struct chronos_result wire_take_result(struct reader *body)
     result.retry_after_ms = take_i64(body);
     result.message = wire_take_text(body);
     result.attributes = take_pairs(body, &result.n_attributes);
+    result.cause = wire_take_text(body);
+    result.flags = take_u64(body);
     return result;
 }
 
@@ -250,7 +254,7 @@ bool wire_take_params(struct reader *body, struct plugin_params *ret)
 }
 
 /* A new member of the struct needs a place in the message, and a new WIRE_VERSION. */
-static_assert(sizeof(struct chronos_run) == offsetof(struct chronos_run, group) + sizeof(const char *),
+static_assert(sizeof(struct chronos_run) == offsetof(struct chronos_run, cluster_id) + sizeof(const char *),
               "wire_put_run and wire_take_run do not know the last members of chronos_run");
 
 void wire_put_run(struct buffer *out, const struct chronos_run *run)
@@ -266,11 +270,13 @@ void wire_put_run(struct buffer *out, const struct chronos_run *run)
     put_u64(out, run->places);
     wire_put_text(out, run->team);
     wire_put_text(out, run->group);
+    wire_put_text(out, run->cluster_id);
     const char *const texts[] = {run->job_id,  run->job_name,    run->execution_id,   run->node_id,
                                  run->trigger, run->traceparent, run->idempotency_key};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         wire_put_text(out, texts[i]);
     wire_put_params(out, run->params, run->n_params);
+    put_blob(out, run->holds_secret, run->holds_secret != NULL ? run->n_params : 0);
     put_pairs(out, run->context, run->n_context);
     put_pairs(out, run->parameters, run->n_parameters);
     put_pairs(out, run->outputs, run->n_outputs);
@@ -308,6 +314,7 @@ static void take_head(struct reader *body, struct chronos_run *run)
     run->places = take_u64(body);
     run->team = wire_take_text(body);
     run->group = wire_take_text(body);
+    run->cluster_id = wire_take_text(body);
     const char **const texts[] = {&run->job_id,  &run->job_name,    &run->execution_id,   &run->node_id,
                                   &run->trigger, &run->traceparent, &run->idempotency_key};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
@@ -320,6 +327,9 @@ bool wire_take_run(struct reader *body, struct wire_run *ret)
     take_head(body, &ret->run);
     if (!wire_take_params(body, &ret->params))
         return false;
+    const struct bytes holds_secret = take_blob(body);
+    body->failed |= holds_secret.size != 0 && holds_secret.size != ret->params.count;
+    ret->run.holds_secret = holds_secret.size > 0 ? holds_secret.data : NULL;
     ret->run.context = ret->context = take_pairs(body, &ret->run.n_context);
     ret->run.parameters = ret->parameters = take_pairs(body, &ret->run.n_parameters);
     ret->run.outputs = ret->outputs = take_pairs(body, &ret->run.n_outputs);

@@ -16,7 +16,7 @@
 
 /* Raise it with each change of the messages, or of enum status: after an upgrade, an old node can meet a new program.
  */
-enum { WIRE_VERSION = 4, WIRE_HEAD_SIZE = 5, WIRE_MISSING = 0xffffffff };
+enum { WIRE_VERSION = 5, WIRE_HEAD_SIZE = 5, WIRE_MISSING = 0xffffffff };
 
 enum wire_kind {
     /* To the process. */
