@@ -293,7 +293,9 @@ void trigger_cause_encode(const struct trigger_cause *cause, struct buffer *comm
 
 /* ASSIGN: gives open runs to nodes. Apply accepts an item only if the run is at `attempt` and is READY, or BACKOFF
  * and due at the stamp, or WAITING while no other run of its job blocks it. The new attempt is `attempt` + 1.
- * A run on hosts begins its rollout instead, whichever node the item names; likewise in DECIDE and TRIGGER. */
+ * A run on hosts begins its rollout instead, whichever node the item names; likewise in DECIDE and TRIGGER.
+ * A detached run (run_is_detached) keeps its attempt, and attachment.number grows by 1. With a handle it is RUNNING,
+ * and the node attaches; without one it is ASSIGNED, and the node starts it. */
 struct assignment {
     struct id execution;
     uint32_t attempt;
@@ -310,7 +312,13 @@ enum report_kind {
     REPORT_RELEASED = 3, /* the node never started it: another node gets it */
     /* Level 3: sets only the reason of a run that has not started. From a node: CONNECTION. With session 0 it is from
      * the leader, about a run without a node that has had `attempt` attempts. */
-    REPORT_WAITS = 4
+    REPORT_WAITS = 4,
+    /* Level 3, for attempts that can outlive their node: */
+    REPORT_HANDLE = 5,      /* stores `handle`; an attempt that has not started does so, at started_ms */
+    REPORT_WAITING_FOR = 6, /* `error` says why the attempt waits; empty: it does not */
+    /* The node no longer watches the attempt, or cannot attach: then `error` says why. Without a handle the attempt is
+     * started again, at most TAKEOVERS_MAX times; `reason` is that of the lost run after that. */
+    REPORT_DETACHED = 7
 };
 struct run_report {
     struct id execution;
@@ -332,6 +340,13 @@ struct run_report {
     /* Level 3, of a success: a valid list of values (state/rows/values.h) of at most RUN_OUTPUTS_BYTES_MAX. An attempt
      * that ends with one of skip_exit_codes is reported as it is, or as a success: apply looks at `exit_code`. */
     struct bytes outputs;
+    /* Level 3; all zero below it. A report with another `attachment` than the run's attachment.number is void, unless
+     * it is FINISHED. REPORT_STARTED after an attach keeps the start time. */
+    uint32_t attachment;
+    uint32_t handle_version;
+    struct bytes handle; /* HANDLE: 1 to RUN_HANDLE_MAX bytes; the report is void otherwise */
+    struct bytes cause;  /* FINISHED: at most RUN_CAUSE_MAX of a-z, 0-9 and _; anything else counts as none */
+    bool is_output_lost; /* FINISHED: the executor could not get all of the output */
 };
 void report_encode(const struct run_report *items, uint32_t count, struct buffer *out);
 
@@ -344,7 +359,8 @@ void cancel_encode(const struct cancel_run *items, uint32_t count, struct buffer
 /* CLOSE: ends attempts whose (node, session) is over; the job's on_node_loss decides what follows, and a pinned run
  * ends with its node. With session 0 it ends waiting runs that have had `attempt` attempts and will not run:
  * NODE_LOSS: pinned to a node that was given up; CATCHUP_WINDOW: older than the job's window without a node (STALE
- * if apply finds it younger). */
+ * if apply finds it younger). Level 3: an attempt that can outlive its node is detached instead, and NOT_ATTACHED
+ * with session 0 ends a detached run as lost. */
 struct close_attempt {
     struct id execution;
     uint32_t attempt;

@@ -99,7 +99,9 @@ enum {
     X(APPROVAL_TIMEOUT, "approval_timeout", "Nobody approved the run within approval.timeout.")                        \
     X(SKIPS_REST, "skips_rest", "The exit code is one of skip_exit_codes, so the jobs below get no run.")              \
     X(ROUND_CANCELLED, "round_cancelled", "A user cancelled the round.")                                               \
-    X(MARKED_DONE, "marked_done", "A user marked the step as done.")
+    X(MARKED_DONE, "marked_done", "A user marked the step as done.")                                                   \
+    X(DETACHED, "detached", "The node of the run went away, and the attempt waits for a node to attach.")              \
+    X(NOT_ATTACHED, "not_attached", "No node could attach to the attempt. Its result is unknown, and it may still run.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")
@@ -275,6 +277,8 @@ struct attempt_record {
     enum run_status outcome;
     int32_t exit_code, status_code; /* none: -1; status_code 0: a request without a response */
     char error[ERROR_TEXT_SIZE];
+    char cause[RUN_CAUSE_MAX + 1]; /* level 3: as in struct run_report */
+    bool is_output_lost;
 };
 
 /* Table `open`, key = execution id (16 bytes): a run that has not ended. */
@@ -307,6 +311,8 @@ struct open_run {
     struct attempt_record history[ATTEMPTS_KEPT];
     struct run_extras extras;
 };
+/* No node has the attempt: `session` is 0, `node` is the last one that had it, and the phase stays. */
+bool run_is_detached(const struct open_run *run);
 const struct id *run_round(const struct open_run *run);
 bool run_is_old(const struct open_run *run); /* a backfill or a replay of an older time, or a step of one */
 /* A step of a backfill, catch-up or replay, or a run with approval: it waits for the other runs of its job, and none
@@ -362,6 +368,7 @@ struct node_row {
     char executors[NODE_EXECUTORS_MAX][EXECUTOR_TEXT_SIZE];
     uint32_t tag_count;
     char tags[NODE_TAGS_MAX][NODE_TAG_TEXT_SIZE]; /* sorted */
+    uint32_t detaching; /* level 3, 0 below it: bit i is set if attempts of executors[i] can outlive the node */
 };
 void node_row_encode(const struct node_row *node, struct buffer *out);
 must_use enum status node_row_decode(struct bytes row, struct node_row *ret, struct error *err);

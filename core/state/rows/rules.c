@@ -90,6 +90,12 @@ static const struct member_field extra_fields[] = {
     TEXTS(58, run_extras, approval.comment),
     BYTES(70, run_extras, params),
     TEXTS(71, run_extras, triggered_by),
+    BYTES(80, run_extras, attachment.handle),
+    INT(81, run_extras, attachment.handle_version),
+    INT(82, run_extras, attachment.number),
+    INT(83, run_extras, attachment.detached_ms),
+    TEXTS(84, run_extras, attachment.waiting_for),
+    BYTES(85, run_extras, causes),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),

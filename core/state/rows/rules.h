@@ -87,6 +87,15 @@ struct run_approval {
     struct bytes by, comment;       /* one text each; empty: none */
 };
 
+/* Level 3: an attempt that can outlive its node. The end of the attempt clears all of it. */
+struct run_attachment {
+    struct bytes handle; /* at most RUN_HANDLE_MAX bytes; empty: none, so the attempt has done nothing */
+    int64_t handle_version;
+    int64_t number;           /* how often the attempt was given to a node again */
+    int64_t detached_ms;      /* stamp since when no node watches it; REPORT_STARTED makes it 0 again */
+    struct bytes waiting_for; /* one text; empty: none */
+};
+
 /* Part of struct open_run. */
 struct run_extras {
     int64_t no_dependents; /* 1: its end starts no dependent run */
@@ -117,6 +126,8 @@ struct run_extras {
     /* Values (values.h). Whoever calls begin_run sets the given ones, and that adds those of the round and the job. */
     struct bytes params;
     struct bytes triggered_by; /* one text: who asked for this very run; empty: nobody, or not known */
+    struct run_attachment attachment;
+    struct bytes causes; /* only inside the codec: `cause` and `is_output_lost` of the run's history */
 };
 enum { ON_ONE_HOST = 1, ON_ALL_HOSTS = 2 };
 enum { WARNED_AT_LEVEL_2 = 1, WARNED_AS_SLOW = 2 /* it counts in the job's row of `health` */ };

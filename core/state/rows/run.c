@@ -38,6 +38,11 @@ void open_run_add_attempt(struct open_run *run, const struct attempt_record *att
     run->history[run->history_count++] = *attempt;
 }
 
+bool run_is_detached(const struct open_run *run)
+{
+    return run->extras.attachment.detached_ms != 0 && run->session == 0;
+}
+
 const struct id *run_round(const struct open_run *run)
 {
     return id_is_zero(&run->extras.round) ? &run->execution : &run->extras.round;
