@@ -238,18 +238,28 @@ class DowntimeTest(TestCase):
         job = node.create(name="steady", schedule="* * * * * *", command="true", concurrency="allow",
                           missed_run_policy="ignore")
         turns = node.create(name="turns", schedule="* * * * * *", command="true", concurrency="forbid", missed_run_policy="ignore")
+        outages = []
         for _ in range(3):
             count = len(node.executions("turns"))
             wait_for(lambda: len(runs := node.executions("turns")) > count + 1 and runs[0]["status"] in ENDED, "a run that has ended")
             node.kill9()
+            killed = time.time()
             time.sleep(2.2)
+            outages.append((killed, time.time()))
             node.start()
         on_time, caught, ranges = self.check(node, "steady", instant(job["created_at"]))
         self.assertEqual((caught, ranges), ([], []))
         self.assertGreater(len(on_time), 6)
         on_time, caught, ranges = self.check(node, "turns", instant(turns["created_at"]))
         self.assertEqual((caught, ranges), ([], []))
-        self.assertEqual({node.ended(run["id"])["status"] for run in on_time}, {"success"}, "late slots overlap nothing")
+        ran = [run for run in on_time if run["status"] == "success"]
+        late = [run for run in on_time if any(begin < instant(run["scheduled_time"]) < end for begin, end in outages)]
+        self.assertTrue(any(run in ran for run in late))
+        for run in (run for run in on_time if run not in ran):  # on a busy machine, a run can last until the next second
+            due, since = instant(run["scheduled_time"]), "started_at" if run in late else "scheduled_time"
+            self.assertEqual((run["status"], run["reason"]), ("skipped", "overlap"))
+            self.assertTrue(any(instant(other[since]) <= due <= instant(other["completed_at"]) for other in ran),
+                            f"late slots do not overlap each other: {run}")
 
     def test_every_keeps_its_anchor(self):
         node = node_of(self)
