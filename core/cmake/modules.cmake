@@ -1,3 +1,16 @@
+# This code limits no figure of the benchmarks, and -Os makes it smaller (packaging/README.md, "Measured").
+set(chronos_cold_sources
+  "(auth|backup|cluster|config|cron|history|isolation|membership|oidc|sandbox|secrets|tls|trace)/"
+  "api/(access|calls|cluster|cron|hosts|monitoring|openapi|resources|rounds|runs)/"
+  "api/jobs/(audit|backfill|delegate|explain|finished|overview|ping|replay|schedules|upcoming|versions)"
+  "daemon/(crash|daemon|drill|job_review|main|options|plugins|references|reload|service|shutdown|start|store|twin|warnings|zone)"
+  "execute/(crash_notes|message)"
+  "job/(advice|autonomous|calls|field_errors|notifier|ping|reference_users|resource)"
+  "run/(copies|drain|instances|node_sandbox|reattach|strikes|trial)"
+  "state/(check|inventory|pause|restores)"
+  "state/apply/(approval|backfill|credential|drain|level|pause|ping|removed|resources|restore|rewind|strikes|upgrade)"
+  "state/apply/(pipelines/(cancel|people|resume)|rounds/(alerts|message))")
+
 # chronos_module(<name> [EXCEPT <file>...] [GENERATED <file>...] [USES <module or library>...])
 # One static library for each folder of core/, of all C files in and below it. USES names the modules that it may include (core/README.md).
 function(chronos_module name)
@@ -62,5 +75,6 @@ function(chronos_unit_test name)
     return()
   endif()
   add_test(NAME unit.${name} COMMAND test_${name} ${arg_ARGUMENTS})
-  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES})
+  # "sanitized": CI runs it in that build only.
+  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES} LABELS sanitized)
 endfunction()

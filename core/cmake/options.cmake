@@ -67,6 +67,9 @@ elseif(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   target_compile_options(chronos_flags INTERFACE -fno-asynchronous-unwind-tables -fno-unwind-tables)
   target_compile_options(chronos_flags INTERFACE -ffunction-sections -fdata-sections)
   target_link_options(chronos_flags INTERFACE -Wl,--gc-sections)
+  if(CMAKE_C_COMPILER_ID STREQUAL "GNU") # the padding is a twentieth of the code; loops stay aligned
+    target_compile_options(chronos_flags INTERFACE -fno-align-functions -fno-align-jumps -fno-align-labels)
+  endif()
   set(CHRONOS_OPTIMISES ON)
 endif()
 # The fuzzer needs the coverage of the code that a fuzz target calls, or it would search blindly. It could watch comparisons, too
