@@ -4,7 +4,8 @@
 #   sh tests/run.sh           everything, as CI does
 #   sh tests/run.sh quick     the release build: unit tests, linters and the basic integration tests
 #   sh tests/run.sh long      the release build: ten minutes each of the laws, from a random seed, and of the simulator; five of disasters;
-#                             ten of faults with agents; the mutants; large snapshots and files; heavy peers, such as Keycloak; and some hours of other platforms
+#                             ten of faults with agents; the mutants; large snapshots and files; heavy peers, such as Keycloak; some hours of other
+#                             platforms; and, in all three builds, what CI leaves out
 #
 # There are three builds: release (gcc); everything with ASan and UBSan, and the fuzz targets (clang); the parts with threads with TSan
 # (gcc; CHRONOS_ONLY_TESTS in CMakePresets.json names them). Most tests wait more than they compute, so the builds follow each other during
@@ -27,6 +28,12 @@ if command -v ccache >/dev/null; then
     CCACHE_DIR=${CCACHE_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/ccache}
     export CCACHE_IGNOREOPTIONS=-Werror CMAKE_C_COMPILER_LAUNCHER CCACHE_BASEDIR CCACHE_NOHASHDIR CCACHE_SLOPPINESS CCACHE_DEPEND CCACHE_DIR
 fi
+
+# To stay within 30 minutes, CI leaves these to "long". All but the manual's also run in CI with another build, backend or size.
+release_long='^integration\.((api|restart|retention)\.sqlite|manual_(backup|troubleshooting))|^faults\.mix\.5'
+sanitized_long='^sim\.(kept|mutants_apply)'
+tsan_long='^unit\.cluster_snapshots|^conformance\.sqlite|^integration\.cluster\.'
+TSAN_OPTIONS="suppressions=$PWD/tests/lib/tsan.supp" && export TSAN_OPTIONS
 
 count() { # passed, failed
     echo "$1 $2" >>"$work/counts"
@@ -141,6 +148,11 @@ if [ "$mode" = long ]; then
     export CHRONOS_TEST_SEEDS="${CHRONOS_TEST_SEEDS:-200}"
     suite build -R '^integration\.(laws|store_repair)|^sim\.explore'
     suite build -L long
+    suite build -j $((2 * jobs)) -R "^unit\\.|$release_long"
+    check "sanitized build" build fuzz
+    suite build-fuzz -R "$sanitized_long"
+    check "TSan build" build tsan
+    suite build-tsan -R "$tsan_long"
     check "mutants" tests/sim/mutants.sh
     check "simulator with hosts" build/bin/chronos-sim --start 2000000000000 --seconds "$SIM_SECONDS"
     check "copies of 10,000 hosts" env CHRONOS_TEST_SCALE=full build/tests/test_scheduler_copies
@@ -172,14 +184,13 @@ if [ "$mode" = long ]; then
     finish
 fi
 
-begin release-tests suite build -j $((4 * jobs)) -LE 'sanitized|long'
+begin release-tests suite build -j $((4 * jobs)) -LE 'sanitized|long' -E "$release_long"
 begin sanitized-build check "sanitized build" build fuzz nice
 end sanitized-build
-begin sanitized-tests suite build-fuzz -j $((3 * jobs)) -LE fuzz
+begin sanitized-tests suite build-fuzz -j $((3 * jobs)) -LE 'fuzz|long' -E "$sanitized_long"
 begin tsan-build check "TSan build" build tsan nice
 end tsan-build
-TSAN_OPTIONS="suppressions=$PWD/tests/lib/tsan.supp" && export TSAN_OPTIONS
-begin tsan-tests suite build-tsan -j $((2 * jobs))
+begin tsan-tests suite build-tsan -j $((2 * jobs)) -E "$tsan_long"
 begin packages packages # needs root
 end release-tests
 check "quickstart" sh packaging/quickstart.sh --check --agents 3

@@ -24,12 +24,12 @@ function(chronos_module name)
   if(CHRONOS_SANITIZE AND name MATCHES "^(agent|api|backup|config|cron|ctl|history|job|membership|oidc)$")
     target_compile_options(chronos_${name} PRIVATE -O0)
   endif()
-  # This code limits no figure of the benchmarks, and -Os makes it smaller (packaging/README.md, "Measured").
   foreach(source ${sources})
-    if(CHRONOS_OPTIMISES AND "${name}/${source}" MATCHES
-        "^(backup|cluster|config|cron|history|isolation|membership|oidc|sandbox|secrets|api/(access|calls|cluster|cron|hosts|monitoring|openapi|resources|runs))/")
-      set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -Os)
-    endif()
+    foreach(cold ${chronos_cold_sources})
+      if(CHRONOS_OPTIMISES AND "${name}/${source}" MATCHES "^${cold}")
+        set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -Os)
+      endif()
+    endforeach()
   endforeach()
 endfunction()
 
