@@ -3,7 +3,7 @@
 
 bool attempt_is_over(const struct scheduler *s, const struct run *run, enum reason *ret_reason)
 {
-    if (run->node < 0 || !run_is_under_way(run))
+    if (run->node < 0 || !run_is_under_way(run) || run->is_detached)
         return false;
     const struct node *node = &s->nodes[run->node];
     *ret_reason = node->session != run->session ? REASON_NODE_RESTART : REASON_NODE_LOSS;

@@ -36,7 +36,7 @@ static bool has_attempts(const struct scheduler *s, int node)
     uint32_t cursor = 0;
     const struct run *run;
     while ((run = map_next(&s->runs, &cursor)) != NULL)
-        if (run->node == node && run_is_under_way(run))
+        if (run->node == node && run_is_under_way(run) && !run->is_detached)
             return true;
     return false;
 }

@@ -58,7 +58,7 @@ static bool needs_no_place(const struct run *run)
 
 void node_occupy(struct scheduler *s, struct run *run)
 {
-    if ((run->node < 0 && !run->demand->head.is_on_hosts) || !run_is_under_way(run))
+    if ((run->node < 0 && !run->demand->head.is_on_hosts && !run->is_detached) || !run_is_under_way(run))
         return;
     run->place = place_take(
         s,

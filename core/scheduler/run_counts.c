@@ -7,6 +7,8 @@ static void count(struct run_counts *counts, const struct run *run, uint32_t ste
         run->phase == PHASE_ASSIGNED && run->demand->head.is_on_hosts && run->reason != REASON_NONE;
     if (run_is_under_way(run) && !run_is_deferred(run) && !waits_for_host) {
         counts->running += step;
+        counts->detached += run->detached_ms != 0 ? step : 0;
+        counts->held_up += run->detached_ms == 0 && run->is_held_up ? step : 0;
         return;
     }
     counts->waiting += step;
@@ -29,6 +31,8 @@ void scheduler_count_runs(const struct scheduler *s, uint64_t serial, struct run
     const struct run_counts *more = serial != 0 ? &share->counts : &s->counts;
     counts->running += more->running;
     counts->waiting += more->waiting;
+    counts->detached += more->detached;
+    counts->held_up += more->held_up;
     for (int reason = 0; reason < REASON_COUNT && more->waiting > 0; reason++)
         counts->reasons[reason] += more->reasons[reason];
 }

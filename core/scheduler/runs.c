@@ -92,8 +92,8 @@ enum { START_EXPECTED_MS = 1500, START_LOOK_MS = 250 };
 bool job_awaits_start(const struct scheduler *s, const struct job *job)
 {
     for (const struct run *run = job != NULL ? job->runs : NULL; run != NULL; run = run->job_next)
-        if (run->phase == PHASE_ASSIGNED && !run->pinned && !run_is_deferred(run) && !run->demand->head.is_on_hosts &&
-            s->wall_ms - run->assigned_ms > START_EXPECTED_MS)
+        if (run->phase == PHASE_ASSIGNED && !run->pinned && !run->is_detached && !run_is_deferred(run) &&
+            !run->demand->head.is_on_hosts && s->wall_ms - run->assigned_ms > START_EXPECTED_MS)
             return true;
     return false;
 }
@@ -141,7 +141,9 @@ void run_classify(struct scheduler *s, struct run *run)
     rollout_follow_pause(s, run);
     if (run->in_flight)
         return;
-    if (attempt_is_over(s, run, &reason) || run_is_stranded(s, run))
+    if (run->is_detached)
+        detached_watch(s, run, false);
+    else if (attempt_is_over(s, run, &reason) || run_is_stranded(s, run))
         run_list_push(&s->orphans, run);
     else if (pause_recalls(s, run))
         run_list_push(&s->recalls, run);
@@ -187,6 +189,8 @@ static void propose_closes(struct scheduler *s)
                 reason = REASON_NO_PING;
             if (run->phase == PHASE_APPROVAL)
                 reason = REASON_APPROVAL_TIMEOUT;
+            if (run->is_detached)
+                reason = REASON_NOT_ATTACHED;
             /* Sets the reason if the attempt is over; otherwise the run waits in vain. */
             (void)attempt_is_over(s, run, &reason);
             items[count++] = (struct close_attempt){.execution = run->execution,
@@ -226,7 +230,7 @@ static bool assign(struct scheduler *s, struct assigning *assigning, struct run 
 {
     if (assigning->flight == NULL)
         assigning->flight = flight_begin(s, COMMAND_ASSIGN);
-    if (assigning->flight == NULL || locks_take(s, run) != STATUS_OK ||
+    if (assigning->flight == NULL || (!run->is_detached && locks_take(s, run) != STATUS_OK) ||
         !flight_add(assigning->flight, (union flight_item){.execution = run->execution}))
         return false;
     assigning->items[assigning->count++] =
@@ -235,7 +239,8 @@ static bool assign(struct scheduler *s, struct assigning *assigning, struct run 
         s, assigning->flight,
         &(struct place_request){
             .demand = run->demand, .serial = run->serial, .node = node, .is_catchup = run->trigger == TRIGGER_CATCHUP});
-    turn_served(s, run);
+    if (!run->is_detached)
+        turn_served(s, run);
     run_unlist(s, run);
     heap_remove(&s->retries, &run->retry);
     run->in_flight = true;
@@ -294,12 +299,29 @@ static bool assign_gated(struct scheduler *s, struct assigning *assigning)
     return true;
 }
 
-/* Retries that are due by the stamp, which apply uses too, join the ready runs. */
-static void enqueue_retries(struct scheduler *s, int64_t now_ms)
+static void attend_detached(struct scheduler *s, struct assigning *assigning, struct run *run)
+{
+    heap_remove(&s->retries, &run->retry);
+    if (detached_is_given_up(s, run)) {
+        run_list_push(&s->orphans, run);
+        s->again = true;
+        return;
+    }
+    const int node = detached_choose_node(s, run);
+    if (node < 0 || !assign(s, assigning, run, node))
+        detached_watch(s, run, true);
+}
+
+/* Retries that are due by the stamp, which apply uses too, join the ready runs. Detached runs get a node. */
+static void enqueue_retries(struct scheduler *s, struct assigning *assigning, int64_t now_ms)
 {
     struct heap_node *top;
     while ((top = heap_peek(&s->retries)) != NULL && top->key - s->now.stamp_ahead_ms <= now_ms) {
         struct run *run = (struct run *)((char *)top - offsetof(struct run, retry));
+        if (run->is_detached) {
+            attend_detached(s, assigning, run);
+            continue;
+        }
         if (run_is_reported(run) || run->phase == PHASE_APPROVAL) {
             heap_remove(&s->retries, &run->retry);
             if (s->now.refuses_pings && run->phase != PHASE_APPROVAL)
@@ -473,7 +495,8 @@ void runs_propose(struct scheduler *s, int64_t now_ms)
     pause_propose_recalls(s);
     if (!runs_follow_teams(s))
         return;
-    enqueue_retries(s, now_ms);
+    enqueue_retries(s, &assigning, now_ms);
+    flush_assignments(s, &assigning); /* attend_jobs begins other commands */
     attend_jobs(s);
     if (assign_gated(s, &assigning) && assign_waiting(s, &assigning, false, INT64_MAX))
         (void)assign_waiting(s, &assigning, true, INT64_MAX); /* nothing follows, so the result does not matter */

@@ -281,7 +281,7 @@ static enum status put_run(struct scheduler *s, const struct id *execution, stru
         return error_set(err, STATUS_NO_MEMORY, "out of memory for a run of job %s", open.job_name);
     node_vacate(s, run);
     bool was_assigned = run->phase == PHASE_ASSIGNED;
-    if (!was_assigned || run->attempt != open.attempt)
+    if (!was_assigned || run->attempt != open.attempt || run->is_detached)
         run->assigned_ms = s->leading ? s->wall_ms : 0;
     run->created_ms = open.created_ms;
     run->started_ms = open.started_ms;
@@ -289,11 +289,15 @@ static enum status put_run(struct scheduler *s, const struct id *execution, stru
     run_count(s, run, -1);
     run->phase = (uint8_t)open.phase;
     run->reason = (uint8_t)open.reason;
+    detached_follow(s, run, &open);
     run_count(s, run, +1);
     run->cancel = (uint8_t)open.cancel;
     run->attempt = open.attempt;
     run->session = open.session;
     run->node = (int8_t)(open.node[0] == '\0' ? -1 : node_find(s, open.node));
+    run->last_node = run->node;
+    if (run->is_detached && !run->pinned)
+        run->node = -1; /* its last node may leave */
     run->home_gone = run->pinned && open.node[0] != '\0' && run->node < 0;
     if (run->pinned && run_pin(s, run, open.node) != STATUS_OK)
         return error_set(err, STATUS_NO_MEMORY, "out of memory for a run of job %s", open.job_name);
@@ -864,13 +868,14 @@ enum status scheduler_zone(struct scheduler *s, const char *name, const struct z
     return zone_table_get(s->zones, name, ret, err);
 }
 
-/* The timeouts of approvals are in the same heap. */
+/* The timeouts of approvals and detached runs are in the same heap. */
 static uint32_t count_backoff(const struct scheduler *s)
 {
     uint32_t count = s->retries.count;
-    for (uint32_t i = 0; s->counts.reasons[REASON_APPROVAL] > 0 && i < s->retries.count; i++) {
+    for (uint32_t i = 0; (s->counts.reasons[REASON_APPROVAL] > 0 || s->counts.detached > 0) && i < s->retries.count;
+         i++) {
         const struct run *run = (const struct run *)((char *)s->retries.nodes[i] - offsetof(struct run, retry));
-        count -= run->phase == PHASE_APPROVAL;
+        count -= run->phase == PHASE_APPROVAL || run->is_detached;
     }
     return count;
 }

@@ -195,6 +195,7 @@ void scheduler_sweep_soon(struct scheduler *scheduler);
 struct run_counts {
     uint32_t running, waiting;
     uint32_t reasons[REASON_COUNT]; /* of those that wait */
+    uint32_t detached, held_up;     /* of those that run: without a node; with a node and a `waiting_for` */
 };
 /* Adds the runs of the job to *counts; serial 0: of all jobs. O(1), on any node. */
 void scheduler_count_runs(const struct scheduler *scheduler, uint64_t serial, struct run_counts *counts);

@@ -196,6 +196,13 @@ struct run {
     bool has_approval : 1; /* it waits for one or has got it, so catchup_window does not end it */
     bool is_ruled : 1;     /* has a struct ruled_run */
     bool lacks_place : 1;  /* in the last pass of the gate its locks were free, but no place was */
+    /* detached.c */
+    bool is_detached : 1; /* no node has it; `node` is -1 unless it is pinned */
+    bool has_handle : 1;
+    bool is_refused : 1; /* the last node could not attach */
+    bool is_held_up : 1; /* it has a `waiting_for` */
+    int8_t last_node;
+    int64_t detached_ms, attach_ms, deadline_ms; /* stamps; 0: none */
 };
 
 /* What only runs of jobs with rules need. */
@@ -617,6 +624,12 @@ void run_classify(struct scheduler *s, struct run *run);
 bool run_is_queued(const struct run *run);
 void run_unlink(struct scheduler *s, struct run *run);
 void runs_propose(struct scheduler *s, int64_t now_ms);
+
+/* detached.c */
+void detached_follow(struct scheduler *s, struct run *run, const struct open_run *row);
+void detached_watch(struct scheduler *s, struct run *run, bool has_looked); /* has_looked: and found no node */
+bool detached_is_given_up(const struct scheduler *s, const struct run *run);
+int detached_choose_node(const struct scheduler *s, const struct run *run); /* -1: none */
 
 /* pause_pass.c */
 void pause_pass_add(struct scheduler *s, struct run *run); /* a new open run */

@@ -330,10 +330,13 @@ void assign_encode(const struct placement_node *nodes, uint32_t node_count, cons
 
 void put_report(struct buffer *out, const struct run_report *report)
 {
+    const bool has_more =
+        report->attachment != 0 || report->handle.size > 0 || report->cause.size > 0 || report->is_output_lost;
     put_id(out, &report->execution);
     put_u32(out, report->attempt);
     put_u64(out, report->session);
-    put_u8(out, (uint8_t)(report->kind | (report->outputs.size > 0 ? REPORT_HAS_OUTPUTS : 0)));
+    put_u8(out, (uint8_t)(report->kind | (report->outputs.size > 0 ? REPORT_HAS_OUTPUTS : 0) |
+                          (has_more ? REPORT_HAS_MORE : 0)));
     put_i64(out, report->started_ms);
     put_i64(out, report->duration_ms);
     put_u8(out, (uint8_t)report->outcome);
@@ -351,6 +354,13 @@ void put_report(struct buffer *out, const struct run_report *report)
     buffer_append(out, report->output_digest, sizeof report->output_digest);
     if (report->outputs.size > 0)
         put_blob(out, report->outputs.data, report->outputs.size);
+    if (!has_more)
+        return;
+    put_u32(out, report->attachment);
+    put_u32(out, report->handle_version);
+    put_blob(out, report->handle.data, report->handle.size);
+    put_blob(out, report->cause.data, report->cause.size);
+    put_u8(out, report->is_output_lost);
 }
 
 void report_encode(const struct run_report *items, uint32_t count, struct buffer *out)

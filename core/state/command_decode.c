@@ -262,13 +262,33 @@ static void cut_output(struct run_report *report)
     report->output_truncated = true;
 }
 
+static bool cause_is_valid(struct bytes cause)
+{
+    const char *text = cause.data;
+    for (size_t i = 0; i < cause.size; i++)
+        if ((text[i] < 'a' || text[i] > 'z') && (text[i] < '0' || text[i] > '9') && text[i] != '_')
+            return false;
+    return cause.size <= RUN_CAUSE_MAX;
+}
+
+static void take_report_more(struct reader *r, struct run_report *ret)
+{
+    ret->attachment = take_u32(r);
+    ret->handle_version = take_u32(r);
+    ret->handle = take_blob(r);
+    ret->cause = take_blob(r);
+    ret->is_output_lost = take_bool(r);
+    if (!cause_is_valid(ret->cause))
+        ret->cause = (struct bytes){NULL, 0};
+}
+
 void take_report(struct reader *r, struct run_report *ret)
 {
     *ret = (struct run_report){.execution = take_known_id(r)};
     ret->attempt = take_u32(r);
     ret->session = take_u64(r);
     const uint8_t kind = take_u8(r);
-    ret->kind = (enum report_kind)(kind & ~REPORT_HAS_OUTPUTS);
+    ret->kind = (enum report_kind)(kind & ~(REPORT_HAS_OUTPUTS | REPORT_HAS_MORE));
     ret->started_ms = take_i64(r);
     ret->duration_ms = take_i64(r);
     ret->outcome = (enum run_status)take_enum(r, RUN_STATUS_COUNT);
@@ -286,11 +306,13 @@ void take_report(struct reader *r, struct run_report *ret)
     take_raw(r, ret->output_digest, sizeof ret->output_digest);
     if ((kind & REPORT_HAS_OUTPUTS) != 0)
         ret->outputs = take_blob(r);
+    if ((kind & REPORT_HAS_MORE) != 0)
+        take_report_more(r, ret);
     if (ret->outcome != RUN_SUCCESS || ret->outputs.size > RUN_OUTPUTS_BYTES_MAX || !values_are_valid(ret->outputs))
         ret->outputs = (struct bytes){NULL, 0};
     cut_output(ret);
     bool ended = ret->kind != REPORT_FINISHED || (run_status_terminal(ret->outcome) && ret->outcome != RUN_SKIPPED);
-    if (ret->kind < REPORT_STARTED || ret->kind > REPORT_WAITS || !ended)
+    if (ret->kind < REPORT_STARTED || ret->kind > REPORT_DETACHED || !ended)
         r->failed = true;
 }
 

@@ -3,6 +3,7 @@
 
 #include <chronos/executor.h>
 
+#include "state/apply/detach.h"
 #include "state/apply/pipelines/pipelines.h"
 #include "state/rows/recall.h"
 
@@ -27,7 +28,7 @@ static int64_t completed_at(const struct apply *a, int64_t started_ms, int64_t d
     return duration_ms < now_ms - started_ms ? started_ms + duration_ms : now_ms;
 }
 
-static void copy_error(struct bytes text, char out[ERROR_TEXT_SIZE])
+void report_copy_text(struct bytes text, char out[ERROR_TEXT_SIZE])
 {
     memcpy(out, text.data ? text.data : "", text.size);
     for (size_t i = 0; i < text.size; i++)
@@ -61,7 +62,10 @@ void describe_attempt(const struct apply *a, const struct run_report *report, st
         record->started_ms = report_started_at(a, report);
     record->completed_ms =
         record->started_ms != 0 ? completed_at(a, record->started_ms, duration_of(report)) : a->wall_ms;
-    copy_error(report->error, record->error);
+    report_copy_text(report->error, record->error);
+    if (a->is_level_3 && report->cause.size > 0)
+        *(char *)mempcpy(record->cause, report->cause.data, report->cause.size) = '\0';
+    record->is_output_lost = a->is_level_3 && report->is_output_lost;
 }
 
 /* Adds the attempt to the run's history, and sets the run's first start if that was never reported. */
@@ -152,7 +156,13 @@ static enum status finish_attempt(struct apply *a, struct open_run *run, struct 
     if (status && status != STATUS_NOT_FOUND)
         return status;
     const bool skips_rest = !status && report_skips_rest(&spec.rules, &judged);
+    const bool had_handle = run_has_handle(run);
+    if (had_handle && run->extras.attachment.number > 0) /* the node has measured only its own part */
+        judged.duration_ms = a->wall_ms - run->attempt_started_ms;
     record_attempt(a, run, report);
+    if (had_handle && run->cancel == REASON_NONE &&
+        (report->outcome == RUN_LOST || (report->outcome == RUN_CANCELLED && is_node_loss(report))))
+        return end_run(a, run, marks, report, RUN_LOST, report->reason); /* its work is never done again */
     switch (report->outcome) {
     case RUN_SUCCESS:
         return end_run(a, run, marks, report, RUN_SUCCESS, skips_rest ? REASON_SKIPS_REST : REASON_NONE);
@@ -192,18 +202,35 @@ static enum status release_attempt(struct apply *a, struct open_run *run, struct
     }
     run->phase = PHASE_READY;
     run->reason = reason;
+    run->extras.attachment = (struct run_attachment){.number = 0};
     enum status status = free_locks(a, run);
     return status ? status : save_open(a, run);
 }
 
-static enum status start_attempt(struct apply *a, struct open_run *run, const struct run_report *report)
+/* An attempt that cannot continue on another node is lost. */
+static enum status leave_attempt(struct apply *a, struct open_run *run, struct job_marks *marks,
+                                 const struct run_report *report)
+{
+    bool is_detached;
+    enum status status = detach_attempt(a, run, marks, report->error, false, &is_detached);
+    if (status || is_detached)
+        return status;
+    const struct run_report lost = {.kind = REPORT_FINISHED,
+                                    .outcome = RUN_LOST,
+                                    .reason = report->reason,
+                                    .duration_ms = a->wall_ms - run->attempt_started_ms,
+                                    .exit_code = -1,
+                                    .error = report->error};
+    return finish_attempt(a, run, marks, &lost);
+}
+
+void report_note_start(const struct apply *a, struct open_run *run, const struct run_report *report)
 {
     run->phase = PHASE_RUNNING;
     run->reason = REASON_NONE;
     run->attempt_started_ms = report_started_at(a, report);
     if (run->started_ms == 0)
         run->started_ms = run->attempt_started_ms;
-    return save_open(a, run);
 }
 
 static enum status note_wait(struct apply *a, struct open_run *run, enum reason reason)
@@ -218,8 +245,16 @@ static bool report_fits(const struct open_run *run, const struct run_report *rep
 {
     if (report->kind == REPORT_WAITS && report->session == 0)
         return run->attempt == report->attempt && run->phase != PHASE_ASSIGNED && run->phase != PHASE_RUNNING;
-    return attempt_fits(run, report->attempt, report->session) &&
-           (report->kind == REPORT_FINISHED || run->phase == PHASE_ASSIGNED);
+    if (!attempt_fits(run, report->attempt, report->session))
+        return false;
+    if (report->kind == REPORT_FINISHED)
+        return true;
+    if (report->attachment != run->extras.attachment.number)
+        return false;
+    if (report->kind == REPORT_HANDLE)
+        return report->handle.size > 0 && report->handle.size <= RUN_HANDLE_MAX;
+    const bool attaches = run->extras.attachment.detached_ms != 0 && report->kind != REPORT_WAITS;
+    return report->kind > REPORT_HANDLE || run->phase == PHASE_ASSIGNED || attaches;
 }
 
 static enum status report_one(struct apply *a, const struct run_report *report)
@@ -233,13 +268,17 @@ static enum status report_one(struct apply *a, const struct run_report *report)
     }
     if (status)
         return status;
-    if (report->kind == REPORT_STARTED)
-        return start_attempt(a, &run, report);
+    if (report->kind == REPORT_STARTED && run.phase == PHASE_ASSIGNED)
+        report_note_start(a, &run, report);
+    if (report->kind == REPORT_STARTED || report->kind == REPORT_HANDLE || report->kind == REPORT_WAITING_FOR)
+        return note_attached(a, &run, report);
     if (report->kind == REPORT_WAITS)
         return note_wait(a, &run, report->reason);
     status = need_marks(a, run.serial, &marks);
     if (status)
         return status;
+    if (report->kind == REPORT_DETACHED || (report->kind == REPORT_RELEASED && run_has_handle(&run)))
+        return leave_attempt(a, &run, &marks, report);
     return report->kind == REPORT_FINISHED ? finish_attempt(a, &run, &marks, report)
                                            : release_attempt(a, &run, &marks, report->reason);
 }
@@ -252,7 +291,7 @@ enum status apply_report(struct apply *a)
         take_report(&a->body, &report);
         if (a->body.failed)
             break;
-        if (report.kind == REPORT_WAITS && !a->is_level_3)
+        if (report.kind >= REPORT_WAITS && !a->is_level_3)
             return apply_malformed(a);
         enum status status = report_one(a, &report);
         if (status)

@@ -185,7 +185,7 @@ enum status peek_open(struct apply *a, const struct id *execution, struct open_r
         status = state_wrap_row(a->err, STATE_OPEN, KEY_BYTES(*execution));
     ret->overrides = ret->extras.parents = ret->extras.context = ret->extras.reported = ret->extras.link =
         ret->extras.reported_tail = ret->extras.alerts = ret->extras.host = ret->extras.host_counts = ret->extras.call =
-            (struct bytes){NULL, 0};
+            ret->extras.attachment.waiting_for = (struct bytes){NULL, 0};
     return status;
 }
 

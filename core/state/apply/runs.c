@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "state/apply/approval.h"
+#include "state/apply/detach.h"
 #include "state/apply/rounds/rounds_internal.h"
 #include "state/calls/apply_internal.h"
 #include "state/rows/recall.h"
@@ -340,6 +341,8 @@ static enum status assign_one(struct apply *a, const struct assignment *item, co
     struct job_marks marks;
     enum status status = load_open(a, &item->execution, &run);
     bool fits = !status && run.attempt == item->attempt && may_be_on(&run, node);
+    if (fits && run_is_detached(&run))
+        return attach_attempt(a, &run, node);
     if (fits)
         status = need_marks(a, run.serial, &marks);
     if (fits && !status)
@@ -446,7 +449,8 @@ static bool is_under_way(const struct open_run *run)
 
 bool attempt_fits(const struct open_run *run, uint32_t attempt, uint64_t session)
 {
-    return is_under_way(run) && run->attempt == attempt && run->session == session && !run->extras.on_hosts;
+    return is_under_way(run) && run->attempt == attempt && run->session == session && !run->extras.on_hosts &&
+           !run_is_detached(run);
 }
 
 /* Whether a run with a lost attempt continues on another node. Not for a deleted job. */
@@ -494,10 +498,15 @@ static enum status close_under_way(struct apply *a, const struct close_attempt *
                                     .status_code = -1};
     const char *text = item->reason == REASON_NODE_RESTART ? "the node restarted" : NODE_WAS_LOST;
     enum reason reason = item->reason == REASON_NONE ? REASON_NODE_LOSS : item->reason;
+    bool is_detached;
+    enum status status =
+        detach_attempt(a, run, marks, (struct bytes){NULL, 0}, reason == REASON_NODE_LOSS, &is_detached);
+    if (status || is_detached)
+        return status;
     memcpy(record.node, run->node, sizeof record.node);
     memcpy(record.error, text, strlen(text));
     open_run_add_attempt(run, &record);
-    enum status status = reason == REASON_NODE_LOSS ? suspect_loss(a, run, marks) : STATUS_OK;
+    status = reason == REASON_NODE_LOSS ? suspect_loss(a, run, marks) : STATUS_OK;
     return status ? status : lose_attempt(a, run, marks, reason, reason == REASON_NODE_LOSS);
 }
 
@@ -537,6 +546,8 @@ static enum status close_waiting(struct apply *a, const struct close_attempt *it
                                  struct job_marks *marks)
 {
     bool expired = false;
+    if (run_is_detached(run))
+        return end_unattached(a, run, marks);
     if (item->reason == REASON_APPROVAL_TIMEOUT && approval_is_overdue(a, run))
         return approval_time_out(a, run, marks);
     if (item->reason == REASON_NO_PING && run->phase == PHASE_BACKOFF && run->next_attempt_ms <= a->now_ms)
@@ -557,7 +568,8 @@ static enum status close_one(struct apply *a, const struct close_attempt *item)
     struct open_run run;
     struct job_marks marks;
     enum status status = load_open(a, &item->execution, &run);
-    bool waits = !status && item->session == 0 && item->attempt == run.attempt && !is_under_way(&run);
+    bool waits = !status && item->session == 0 && item->attempt == run.attempt &&
+                 (!is_under_way(&run) || (item->reason == REASON_NOT_ATTACHED && run_is_detached(&run)));
     if (status == STATUS_NOT_FOUND || (!status && !waits && !attempt_fits(&run, item->attempt, item->session))) {
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;

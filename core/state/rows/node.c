@@ -4,10 +4,21 @@
 
 #include "state/rows/record_internal.h"
 
+enum { NODE_FIELD_DETACHING = 1 };
+
+static void put_detaching(struct buffer *out, uint32_t detaching)
+{
+    uint8_t value[4];
+    size_t begin = fields_begin(out);
+    store_le32(value, detaching);
+    put_field(out, NODE_FIELD_DETACHING, (struct bytes){value, sizeof value});
+    fields_end(out, begin);
+}
+
 void node_row_encode(const struct node_row *node, struct buffer *out)
 {
     assert(node->executor_count <= NODE_EXECUTORS_MAX && node->tag_count <= NODE_TAGS_MAX);
-    put_u8(out, ROW_FORMAT);
+    put_u8(out, node->detaching != 0 ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_string(out, node->name);
     put_u64(out, node->session);
     put_u32(out, node->capacity);
@@ -20,6 +31,8 @@ void node_row_encode(const struct node_row *node, struct buffer *out)
     put_u8(out, (uint8_t)node->tag_count);
     for (uint32_t i = 0; i < node->tag_count; i++)
         put_string(out, node->tags[i]);
+    if (node->detaching != 0)
+        put_detaching(out, node->detaching);
 }
 
 static void take_tag(struct reader *r, char out[NODE_TAG_TEXT_SIZE])
@@ -30,8 +43,9 @@ static void take_tag(struct reader *r, char out[NODE_TAG_TEXT_SIZE])
 
 enum status node_row_decode(struct bytes row, struct node_row *ret, struct error *err)
 {
-    struct reader r = reader_of(row.data, row.size);
-    enum status status = row_open(&r, "nodes", err);
+    struct reader r = reader_of(row.data, row.size), fields;
+    struct bytes value;
+    enum status status = row_open_tagged(&r, "nodes", &fields, err);
     if (status)
         return status;
     struct node_row node = {.session = 0};
@@ -47,6 +61,10 @@ enum status node_row_decode(struct bytes row, struct node_row *ret, struct error
     node.tag_count = take_enum(&r, NODE_TAGS_MAX + 1);
     for (uint32_t i = 0; i < node.tag_count; i++)
         take_tag(&r, node.tags[i]);
+    for (uint16_t tag = 0; next_field(&fields, &tag, &value);)
+        if (tag == NODE_FIELD_DETACHING && value.size == 4)
+            node.detaching = load_le32(value.data);
+    r.failed |= fields.failed;
     status = row_close(&r, "nodes", err);
     if (status)
         return status;

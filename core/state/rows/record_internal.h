@@ -45,7 +45,7 @@ void take_job_rules(struct reader *fields, struct job_rules *ret);
 void put_run_extras(struct buffer *out, const struct run_extras *extras);
 void take_run_extras(struct reader *fields, struct run_extras *ret);
 
-/* Adds an ended attempt. A full history keeps the first one and the newest ones. */
+/* Adds an ended attempt, and clears the attachment. A full history keeps the first one and the newest ones. */
 void open_run_add_attempt(struct open_run *run, const struct attempt_record *attempt);
 
 /* How a run ended, in addition to its open row. */

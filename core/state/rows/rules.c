@@ -240,7 +240,8 @@ void put_run_extras(struct buffer *out, const struct run_extras *extras)
 void take_run_extras(struct reader *fields, struct run_extras *ret)
 {
     take_members(fields, ret, extra_fields, COUNT(extra_fields));
-    if (ret->parents.size % ID_SIZE != 0 || (ret->link.size != 0 && ret->link.size != RUN_LINK_SIZE))
+    if (ret->parents.size % ID_SIZE != 0 || (ret->link.size != 0 && ret->link.size != RUN_LINK_SIZE) ||
+        ret->attachment.handle.size > RUN_HANDLE_MAX)
         fields->failed = true;
 }
 

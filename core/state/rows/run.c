@@ -36,6 +36,7 @@ void open_run_add_attempt(struct open_run *run, const struct attempt_record *att
         run->history_count--;
     }
     run->history[run->history_count++] = *attempt;
+    run->extras.attachment = (struct run_attachment){.number = 0};
 }
 
 bool run_is_detached(const struct open_run *run)
@@ -68,11 +69,47 @@ const char *run_error(const struct open_run *run, const struct run_end *end)
     return run->history_count > 0 ? run->history[run->history_count - 1].error : "";
 }
 
+/* For each attempt that has either: u8 index in the history, u8 is_output_lost, u8 size of the cause, the cause. */
+enum { CAUSE_HEAD_SIZE = 3, CAUSES_SIZE_MAX = ATTEMPTS_KEPT * (CAUSE_HEAD_SIZE + RUN_CAUSE_MAX) };
+
+static struct bytes pack_causes(const struct open_run *run, uint8_t out[CAUSES_SIZE_MAX])
+{
+    uint8_t *at = out;
+    for (uint32_t i = 0; i < run->history_count; i++) {
+        const struct attempt_record *attempt = &run->history[i];
+        const size_t size = strnlen(attempt->cause, RUN_CAUSE_MAX);
+        if (size == 0 && !attempt->is_output_lost)
+            continue;
+        *at++ = (uint8_t)i;
+        *at++ = attempt->is_output_lost;
+        *at++ = (uint8_t)size;
+        at = mempcpy(at, attempt->cause, size);
+    }
+    return (struct bytes){out, (size_t)(at - out)};
+}
+
+/* False: they are damaged. */
+static bool unpack_causes(struct open_run *run)
+{
+    struct reader r = reader_of(run->extras.causes.data, run->extras.causes.size);
+    while (!r.failed && r.at < r.end) {
+        const uint8_t index = take_enum(&r, run->history_count);
+        struct attempt_record *attempt = &run->history[r.failed ? 0 : index];
+        attempt->is_output_lost = take_bool(&r);
+        const uint8_t size = take_enum(&r, RUN_CAUSE_MAX + 1);
+        take_raw(&r, attempt->cause, r.failed ? 0 : size);
+    }
+    run->extras.causes = (struct bytes){NULL, 0};
+    return !r.failed;
+}
+
 void open_run_encode(const struct open_run *run, struct buffer *out)
 {
     assert(run->history_count <= ATTEMPTS_KEPT);
-    bool is_tagged =
-        run->trigger > TRIGGER_REPLAY || run->reason > REASON_RESTORED || run_extras_are_used(&run->extras);
+    uint8_t causes[CAUSES_SIZE_MAX];
+    struct run_extras extras = run->extras;
+    extras.causes = pack_causes(run, causes);
+    bool is_tagged = run->trigger > TRIGGER_REPLAY || run->reason > REASON_RESTORED || run_extras_are_used(&extras);
     put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_id(out, &run->previous);
     put_u64(out, run->serial);
@@ -100,7 +137,7 @@ void open_run_encode(const struct open_run *run, struct buffer *out)
     for (uint32_t i = 0; i < run->history_count; i++)
         put_attempt(out, &run->history[i]);
     if (is_tagged)
-        put_run_extras(out, &run->extras);
+        put_run_extras(out, &extras);
 }
 
 static enum run_phase take_phase(struct reader *r)
@@ -158,7 +195,7 @@ enum status open_run_decode(const struct id *key, struct bytes row, struct open_
     for (uint32_t i = 0; i < run.history_count; i++)
         take_attempt(&r, &run.history[i]);
     take_run_extras(&fields, &run.extras);
-    r.failed |= fields.failed;
+    r.failed |= fields.failed || (run.extras.causes.size > 0 && !unpack_causes(&run));
     status = row_close(&r, "open", err);
     if (status)
         return status;

@@ -36,6 +36,14 @@ static void member_code(struct json_writer *w, int32_t exit_code, int32_t status
         json_member_null(w, "status_code");
 }
 
+static void write_attempt_cause(struct json_writer *w, const struct attempt_record *attempt)
+{
+    if (attempt->cause[0] != '\0')
+        json_member_string(w, "cause", attempt->cause);
+    if (attempt->is_output_lost)
+        json_member_bool(w, "output_lost", true);
+}
+
 static void write_attempt(struct json_writer *w, const struct attempt_record *attempt)
 {
     bool ended = run_status_terminal(attempt->outcome);
@@ -46,6 +54,7 @@ static void write_attempt(struct json_writer *w, const struct attempt_record *at
     json_member_time(w, "completed_at", attempt->completed_ms);
     json_member_string(w, "outcome", ended ? run_status_name(attempt->outcome) : NULL);
     member_code(w, attempt->exit_code, attempt->status_code);
+    write_attempt_cause(w, attempt);
     member_text(w, "error", attempt->error);
     json_object_end(w);
 }
@@ -147,6 +156,8 @@ static void write_result_code(struct json_writer *w, const struct open_run *run)
 {
     const struct attempt_record *last = run->history_count ? &run->history[run->history_count - 1] : NULL;
     member_code(w, last ? last->exit_code : -1, last ? last->status_code : -1);
+    if (last != NULL)
+        write_attempt_cause(w, last);
 }
 
 static void write_output(struct json_writer *w, const struct run_end *end, struct buffer *scratch)
@@ -215,6 +226,10 @@ void open_run_json(const struct open_run *run, int64_t clock_behind_ms, struct b
     if (run->phase == PHASE_BACKOFF || (run->extras.on_hosts != 0 && run->reason == REASON_RETRY))
         json_member_time(&w, "next_attempt_at",
                          run->next_attempt_ms - clock_behind_ms); /* the state has stamps; users see wall-clock time */
+    if (run->extras.attachment.detached_ms != 0)
+        json_member_bool(&w, "detached", true);
+    if (run->extras.attachment.waiting_for.size > 0)
+        json_member_string(&w, "waiting_for", run->extras.attachment.waiting_for.data);
     write_attempts(&w, run, attempt_is_open(run));
     write_result_code(&w, run);
     write_reported(&w, &run->extras);
