@@ -43,8 +43,8 @@ server:
     address: 127.0.0.1:8080
     # The API also listens on this Unix socket.
     #unix_socket: /run/chronos/chronos.sock
-    # Certificate and key: the port then speaks HTTPS only. With client_ca_file, clients need a certificate, too. After the files have
-    # changed: `systemctl reload chronos`.
+    # Certificate and key: the port then speaks HTTPS only. With client_ca_file, clients need a certificate, too. Changed files take
+    # effect by themselves.
     #tls:
       #cert_file: /etc/chronos/https.crt
       #key_file: /etc/chronos/https.key
@@ -147,7 +147,7 @@ logging:
   #output: stderr
 
 auth:
-  # Tokens for the API, one line each (`chronosctl token generate NAME`). After a change: `systemctl reload chronos`. Without this file
+  # Tokens for the API, one line each (`chronosctl token generate NAME`). A change takes effect by itself. Without this file
   # the API needs no token. The packages set it in installation.yaml beside this file.
   #tokens_file: /etc/chronos/tokens
   #enabled: true

@@ -458,12 +458,12 @@ enum status cluster_start(struct cluster *cluster, struct error *err)
     return STATUS_OK;
 }
 
-enum status cluster_reload_tls(struct cluster *cluster, struct error *err)
+void cluster_set_tls(struct cluster *cluster, struct tls_context *tls)
 {
-    if (cluster->transport == NULL || cluster->config.tls == NULL)
-        return STATUS_OK;
-    enum status status = transport_reload_tls(cluster->transport, cluster->config.tls, err);
-    return status == STATUS_OK ? status : error_wrap(err, "cluster.raft.tls");
+    if (cluster->transport != NULL)
+        transport_set_tls(cluster->transport, tls);
+    else
+        tls_context_free(tls);
 }
 
 bool cluster_crl_is_old(const struct cluster *cluster)

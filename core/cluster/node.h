@@ -69,9 +69,9 @@ void cluster_publish_http(struct cluster *cluster, const char *address);
 /* Starts the threads. A single node campaigns; a member of a cluster waits for a leader; a node without a cluster
  * asks for admission. */
 must_use enum status cluster_start(struct cluster *cluster, struct error *err);
-/* Reads the certificate and authority files again. New links use them, and existing links are opened again one by
- * one. If the files are invalid, the old certificate stays in use. OK without TLS. Blocks while reading. */
-must_use enum status cluster_reload_tls(struct cluster *cluster, struct error *err);
+/* Takes ownership of `tls`. New links use it, and existing links are opened again one by one. Only for a cluster that
+ * was opened with TLS. */
+void cluster_set_tls(struct cluster *cluster, struct tls_context *tls);
 /* Before cluster_start: `read` reads this node's output of runs for other nodes. */
 void cluster_attach_output(struct cluster *cluster, output_read read, void *arg);
 /* Transfers leadership, refuses new proposals with SHUTTING_DOWN, waits for running ones, and syncs. Then calls

@@ -149,7 +149,7 @@ const struct config_key config_keys[] = {
      .flags = KEY_OPTIONAL,
      .maximum = CONFIG_TEXT_MAX,
      .help = "Certificate revocation lists (CRL) of that CA, PEM. The node refuses links with these certificates. "
-             "SIGHUP reloads the file."},
+             "A change takes effect by itself."},
 
     {.path = "server.public_url",
      .type = &config_type_url,
@@ -176,8 +176,8 @@ const struct config_key config_keys[] = {
      AT(server.tls_cert_file),
      .flags = KEY_OPTIONAL,
      .maximum = CONFIG_TEXT_MAX,
-     .help = "Certificate of the HTTP API, PEM with its chain. The port then speaks HTTPS only. SIGHUP reloads "
-             "the files under `tls`."},
+     .help = "Certificate of the HTTP API, PEM with its chain. The port then speaks HTTPS only. The node reloads "
+             "the files under `tls` when they change."},
     {.path = "server.http.tls.key_file",
      .type = &config_type_path,
      AT(server.tls_key_file),
@@ -481,7 +481,8 @@ const struct config_key config_keys[] = {
      AT(auth.tokens_file),
      .flags = KEY_OPTIONAL,
      .maximum = CONFIG_TEXT_MAX,
-     .help = "File with the tokens of users, one a line. Only its owner may be able to write it. SIGHUP reloads it."},
+     .help =
+         "File with the tokens of users, one a line. Only its owner may be able to write it. A change takes effect by itself."},
     {.path = "auth.anonymous",
      .type = &config_type_choice,
      AT(auth.anonymous),
@@ -625,7 +626,7 @@ const struct config_key config_keys[] = {
      .flags = KEY_OPTIONAL,
      .maximum = CONFIG_TEXT_MAX,
      .help = "File with the keys that encrypt secret variables, the same on all nodes: lines of 64 hexadecimal "
-             "digits, as `openssl rand -hex 32` makes them. SIGHUP reloads it."},
+             "digits, as `openssl rand -hex 32` makes them. A change takes effect by itself."},
     {.path = "secrets.references",
      .type = &config_type_references,
      AT(secrets.references),

@@ -56,6 +56,7 @@ static void on_cluster_stopped(void *arg)
     shutdown_handover_close(&node->handover);
     service_close(&node->service);
     zone_watch_close(&node->zone_watch);
+    key_watch_close(&node->key_watch);
     job_review_close(&node->job_review);
     turn_watch_close(&node->turn_watch);
     backup_executor_close();
@@ -131,7 +132,7 @@ static void on_second(void *arg)
     begin_stopping(node);
 }
 
-/* SIGHUP comes from log rotation after it has renamed the file, and from users who have changed the tokens or the
+/* SIGHUP comes from log rotation after it has renamed the file, and from users who have changed the
  * configuration. */
 static void on_hangup(uv_signal_t *handle, int number)
 {
@@ -559,6 +560,8 @@ static enum status start(struct node *node, struct error *err)
         status = error_set(err, STATUS_INTERNAL, "make the timer of the service manager's watchdog");
     if (status == STATUS_OK && !zone_watch_start(&node->zone_watch, &node->loop, node->cluster, node->scheduler))
         status = error_set(err, STATUS_INTERNAL, "make the timer that checks time zones");
+    if (status == STATUS_OK && node->restore.drill == DRILL_NONE && !key_watch_start(&node->key_watch))
+        status = error_set(err, STATUS_INTERNAL, "make the timer that checks tokens and certificates");
     if (status == STATUS_OK && !job_review_start(&node->job_review, &node->loop, node->cluster, node->runner))
         status = error_set(err, STATUS_INTERNAL, "make the timer that checks the stored jobs");
     return status;
@@ -596,6 +599,7 @@ enum status daemon_run(const struct config *config, const struct config_sources 
     mask_hangups(SIG_BLOCK); /* a SIGHUP during the start is handled when the loop runs */
     bus_errors_catch(config->cluster.data_dir);
     raise_file_limit();
+    key_watch_init(&node.key_watch, &node);
     enum status status = log_output_open(config, err);
     if (status == STATUS_OK)
         status = checks_security(config, report, arg, err);

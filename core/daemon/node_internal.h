@@ -1,10 +1,11 @@
-/* A running node; shared by daemon.c, reload.c and warnings.c. Loop thread. */
+/* A running node; shared by the files of the daemon. Loop thread. */
 #ifndef CHRONOS_DAEMON_NODE_INTERNAL_H
 #define CHRONOS_DAEMON_NODE_INTERNAL_H
 
 #include "api/api.h"
 #include "backup/executor.h"
 #include "cluster/node.h"
+#include "daemon/key_watch.h"
 #include "daemon/daemon.h"
 #include "daemon/job_review.h"
 #include "daemon/leader.h"
@@ -44,6 +45,7 @@ struct node {
     struct service service;
     struct starting starting;
     struct zone_watch zone_watch;
+    struct key_watch key_watch;
     struct job_review job_review;
     struct scheduler_loading scheduler_loading;
     struct turn_watch turn_watch;

@@ -5,39 +5,6 @@
 #include "daemon/startup_checks.h"
 #include "daemon/warnings.h"
 
-/* Blocks while it reads one small file. */
-static void reload_tokens(struct node *node)
-{
-    struct tokens *tokens;
-    struct error err;
-    if (node->config->auth.tokens_file == NULL || !node->config->auth.enabled || node->stopping)
-        return;
-    if (checks_read_tokens(node->config, &tokens, &err) != STATUS_OK) {
-        LOG_ERROR("the tokens cannot be reloaded; the old ones stay valid until the file is fixed and the node gets "
-                  "a SIGHUP",
-                  LOG_ERROR_FIELD(&err));
-        return;
-    }
-    LOG_INFO("tokens reloaded", LOG_INT("count", tokens_count(tokens)));
-    api_set_tokens(node->api, tokens);
-}
-
-static void reload_secret_keys(const struct node *node)
-{
-    const char *path = node->config->secrets.key_file;
-    struct error err;
-    if (path == NULL)
-        return;
-    if (keyring_load(node->keys, path, &err) != STATUS_OK)
-        LOG_ERROR("secrets.key_file cannot be reloaded; the node keeps the old keys", LOG_ERROR_FIELD(&err));
-    else
-        LOG_INFO("keys of secret variables reloaded");
-    if (node->scheduler != NULL)
-        scheduler_keys_changed(node->scheduler);
-    hub_keys_changed(node->hub);
-    warn_of_open_secret_keys(path);
-}
-
 enum status load_http_tls(struct node *node, struct error *err)
 {
     struct tls_files files = checks_http_tls_files(node->config);
@@ -50,33 +17,6 @@ enum status load_http_tls(struct node *node, struct error *err)
     http_server_set_tls(node->server, tls);
     warn_of_open_http_key(files.key_file);
     return STATUS_OK;
-}
-
-static void reload_http_tls(struct node *node)
-{
-    struct error err;
-    if (node->config->server.tls_cert_file == NULL || node->server == NULL || node->stopping)
-        return;
-    if (load_http_tls(node, &err) != STATUS_OK)
-        LOG_ERROR("the certificate of the HTTP API cannot be reloaded; the node keeps the old one",
-                  LOG_ERROR_FIELD(&err));
-    else
-        LOG_INFO("certificate of the HTTP API reloaded; new connections use it");
-}
-
-/* Certificates expire: the node loads new ones without a restart. */
-static void reload_tls(struct node *node)
-{
-    struct error err;
-    if (node->cluster_config.tls == NULL || node->cluster == NULL)
-        return;
-    if (cluster_reload_tls(node->cluster, &err) != STATUS_OK)
-        LOG_ERROR("the certificate of the node links cannot be reloaded; the node keeps the old one",
-                  LOG_ERROR_FIELD(&err));
-    else
-        LOG_INFO("certificate of the node links reloaded; links reconnect with it");
-    warn_of_open_key(node->config->cluster_raft.tls_key_file);
-    warn_of_old_list(node);
 }
 
 static void keep_first(void *arg, const char *message)
@@ -119,11 +59,7 @@ static void reload_config(struct node *node)
 void reload_all(struct node *node)
 {
     struct error err;
-    reload_tokens(node);
-    reload_secret_keys(node);
-    reload_tls(node);
-    reload_http_tls(node);
-    warn_of_new_certificates(node);
+    key_watch_reload(&node->key_watch);
     if (!node->stopping)
         zone_watch_look(&node->zone_watch);
     if (log_output_reopen(node->config, &err) != STATUS_OK)

@@ -43,7 +43,7 @@ static int64_t warn_of_expiry(const struct node *node, int64_t expires_s, const 
 {
     const int64_t left_s = expires_s - node->clock->wall_ms(node->clock->arg) / 1000;
     if (left_s <= 0)
-        LOG_WARN(what, LOG_STRING("file", file), LOG_HINT("write a new one there, and send SIGHUP"));
+        LOG_WARN(what, LOG_STRING("file", file), LOG_HINT("write a new one there"));
     return left_s > 0 && left_s < limit_ms / 1000 ? left_s * 1000 : limit_ms;
 }
 
@@ -65,7 +65,7 @@ void warn_of_old_list(const struct node *node)
     if (node->cluster != NULL && cluster_crl_is_old(node->cluster))
         LOG_WARN(
             "insecure: the revocation list of the node links is out of date; it stays in use, and newer revocations are not known",
-            LOG_STRING("file", node->raft_tls.crl_file), LOG_HINT("write a new list there, and send SIGHUP"));
+            LOG_STRING("file", node->raft_tls.crl_file), LOG_HINT("write a new list there"));
 }
 
 void warn_of_backup_directory(const struct config *config)

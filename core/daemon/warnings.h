@@ -12,7 +12,7 @@ void warn_of_new_certificates(struct node *node);
 void warn_of_old_list(const struct node *node);
 void warn_of_backup_directory(const struct config *config);
 
-/* Of a file that every user can read. They accept NULL. */
+/* Of a file that every user can read. They accept NULL. Any thread. */
 void warn_of_open_key(const char *path);
 void warn_of_open_secret_keys(const char *path);
 void warn_of_open_http_key(const char *path);

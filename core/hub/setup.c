@@ -141,7 +141,7 @@ static void load_context(struct hub *hub, const struct cluster_key_row *row)
         hub->context_version = has_previous == is_present(&row->previous) ? row->version : -1;
     } else if (!hub->has_complained) {
         LOG_ERROR("this node cannot open the cluster key for agents", LOG_ERROR_FIELD(&err),
-                  LOG_HINT("give it the secrets.key_file of the other nodes, and send SIGHUP"));
+                  LOG_HINT("give it the secrets.key_file of the other nodes"));
     }
     hub->has_complained = status != STATUS_OK;
 }

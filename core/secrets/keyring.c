@@ -87,16 +87,20 @@ static enum status parse_lines(struct keyring *keyring, const char *label, struc
     return STATUS_OK;
 }
 
+void keyring_copy(struct keyring *keyring, const struct keyring *from)
+{
+    (void)pthread_mutex_lock(&keyring->lock); /* cannot fail, here and below */
+    keyring->count = from->count;
+    memcpy(keyring->keys, from->keys, sizeof from->keys);
+    (void)pthread_mutex_unlock(&keyring->lock);
+}
+
 enum status keyring_parse(struct keyring *keyring, const char *label, struct bytes text, struct error *err)
 {
     struct keyring read = {.count = 0};
     enum status status = parse_lines(&read, label, text, err);
-    if (status == STATUS_OK) {
-        (void)pthread_mutex_lock(&keyring->lock); /* cannot fail, here and below */
-        keyring->count = read.count;
-        memcpy(keyring->keys, read.keys, sizeof read.keys);
-        (void)pthread_mutex_unlock(&keyring->lock);
-    }
+    if (status == STATUS_OK)
+        keyring_copy(keyring, &read);
     explicit_bzero(&read, sizeof read);
     return status;
 }

@@ -22,6 +22,8 @@ void keyring_free(struct keyring *keyring); /* accepts NULL */
 must_use enum status keyring_load(struct keyring *keyring, const char *path, struct error *err);
 /* The same from a text; `label` names it in messages. */
 must_use enum status keyring_parse(struct keyring *keyring, const char *label, struct bytes text, struct error *err);
+/* The same from a ring that no other thread changes. */
+void keyring_copy(struct keyring *keyring, const struct keyring *from);
 
 /* The functions below run on any thread, also while keys are loaded. `keyring` NULL: there are no keys. */
 

@@ -361,6 +361,11 @@ enum status tls_context_new(const struct tls_files *files, struct tls_context **
     return STATUS_OK;
 }
 
+void tls_thread_release(void)
+{
+    OPENSSL_thread_stop();
+}
+
 void tls_context_free(struct tls_context *context)
 {
     if (context == NULL)

@@ -22,9 +22,11 @@ struct tls_files {
 
 /* Key and certificates for new sessions. Sessions stay valid after their context is freed. */
 struct tls_context;
-/* Reads the files. INVALID names key, file and cause. Blocks. */
+/* Reads the files. INVALID names key, file and cause. Blocks. Any thread. */
 must_use enum status tls_context_new(const struct tls_files *files, struct tls_context **ret, struct error *err);
 void tls_context_free(struct tls_context *context); /* accepts NULL */
+/* Frees what OpenSSL keeps for the calling thread. For threads of the pool, which end after OpenSSL's cleanup. */
+void tls_thread_release(void);
 /* Expiry of this node's certificate, Unix time; 0: it cannot be read. */
 int64_t tls_context_expires_s(const struct tls_context *context);
 

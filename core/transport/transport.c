@@ -151,18 +151,13 @@ static void close_revoked(struct transport *transport)
     }
 }
 
-enum status transport_reload_tls(struct transport *transport, const struct tls_files *tls, struct error *err)
+void transport_set_tls(struct transport *transport, struct tls_context *tls)
 {
-    struct tls_context *fresh = NULL;
     assert(transport->tls != NULL);
-    enum status status = tls_context_new(tls, &fresh, err);
-    if (status != STATUS_OK)
-        return status;
     tls_context_free(transport->tls);
-    transport->tls = fresh;
+    transport->tls = tls;
     close_revoked(transport);
     renew_all(transport);
-    return STATUS_OK;
 }
 
 int64_t transport_tls_expires_s(const struct transport *transport)

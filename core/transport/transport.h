@@ -67,9 +67,9 @@ void transport_close(struct transport *transport, void (*closed)(void *arg), voi
 
 /* Changes the introduction for new links, for example after joining a cluster. */
 void transport_set_self(struct transport *transport, const struct hello *self);
-/* Reads the files again. New links use them. Existing links are replaced one by one, also those that the other node
- * opened; links to nodes with a revoked certificate are closed at once. On failure nothing changes. Blocks. */
-must_use enum status transport_reload_tls(struct transport *transport, const struct tls_files *tls, struct error *err);
+/* Takes ownership of `tls`. New links use it. Existing links are replaced one by one, also those that the other node
+ * opened; links to nodes with a revoked certificate are closed at once. Only for a transport with TLS. */
+void transport_set_tls(struct transport *transport, struct tls_context *tls);
 /* Expiry of this node's certificate, Unix time; INT64_MAX: no TLS. */
 int64_t transport_tls_expires_s(const struct transport *transport);
 int64_t transport_crl_expires_s(const struct transport *transport); /* see tls_context_crl_expires_s */

@@ -224,7 +224,6 @@ class File(AuthCase):
     def test_read_again(self):
         node = self.node()
         node.write("# alice left\n" + line("ci", 3))
-        self.assertEqual(node.get("/api/v1/jobs", headers=bearer(2)).status, 200)
         node.hangup("tokens reloaded count=1")
         self.refused(node.get("/api/v1/jobs", headers=bearer(1)), "does not know")
         self.refused(node.get("/api/v1/jobs", headers=bearer(2)), "does not know")

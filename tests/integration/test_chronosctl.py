@@ -428,7 +428,7 @@ class Executions(CtlCase):
 
     def test_a_token_on_a_terminal(self):
         shown = self.on_a_terminal("token", "generate", "carol").decode()
-        self.assertRegex(shown, r"(?s)shown only once.*\n  chr_[0-9a-f]{64}\r.*SIGHUP:\r\n\r\n  carol:[0-9a-f]{64}\r\n")
+        self.assertRegex(shown, r"(?s)shown only once.*\n  chr_[0-9a-f]{64}\r.*every node:\r\n\r\n  carol:[0-9a-f]{64}\r\n")
 
     def test_colour(self):
         self.node.create(name="x", schedule="@manually", command="true")

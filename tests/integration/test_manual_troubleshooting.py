@@ -179,7 +179,7 @@ class Symptoms(ManualCase):
         def call(server="https://127.0.0.1:8080", trust="--ca-file /etc/chronos/ca.crt"):
             return host.shell(f"chronosctl -s {server} {trust} job list", code=None)
         self.assertIn(page.says("the certificate has expired"), call())
-        host.shell(f"cd /etc/chronos; {sign.format('+0')}; {page['systemctl reload']}")
+        host.shell(f"cd /etc/chronos; {sign.format('+0')}")
         wait_for(lambda: "tick" in call(), "the new certificate")
         self.assertIn(page.says("the certificate is for another name"), call(f"https://{host.address}:8080"))
         self.assertIn("127.0.0.1", host.shell(f"cd /etc/chronos; {page['openssl x509']}"))

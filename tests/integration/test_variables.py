@@ -100,7 +100,7 @@ class Variables(TestCase):
             self.assertNotEqual(node.put("/api/v1/variables/PW", {"value": "********"}).json["key"], old)
             keys.write_text(KEYS[1])
             os.kill(node.process.pid, signal.SIGHUP)
-            wait_for(lambda: node.log().count("keys of secret variables reloaded") == 2, "the second reload")
+            wait_for(lambda: node.log().count("keys of secret variables reloaded") >= 2, "the second reload")
             self.assertEqual(run(node, "a")["output"], "S3cret\n")
             keys.write_text("nothing")
             os.kill(node.process.pid, signal.SIGHUP)

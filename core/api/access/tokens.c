@@ -282,7 +282,7 @@ static enum status check_not_of_file(struct api *api, struct bytes text, struct 
         return STATUS_OK;
     return error_set(err, STATUS_NOT_FOUND,
                      "the token \"%s\" is still valid, because it is in auth.tokens_file; on every node, delete its "
-                     "line and run systemctl reload chronos",
+                     "line",
                      name);
 }
 

@@ -56,8 +56,7 @@ static void warn_of_certificate(const char *what, int64_t expires_s, int64_t now
     if (expires_s > now_ms / 1000)
         return;
     time_format(expires_s * 1000, time);
-    warn(w, "this node's certificate for %s expired at %s: new connections fail; renew it, and reload the node", what,
-         time);
+    warn(w, "this node's certificate for %s expired at %s: new connections fail; renew it", what, time);
 }
 
 static void warn_of_certificates(const struct api *api, struct json_writer *w)

@@ -163,7 +163,7 @@ enum status bearer_check(const struct api *api, const struct http_request *reque
     ret->is_wrong = true;
     return error_set(err, STATUS_UNAUTHENTICATED,
                      "this node does not know the token: it has ended, was revoked, or never existed. New lines of "
-                     "auth.tokens_file count after a reload (SIGHUP)");
+                     "auth.tokens_file count after a few seconds");
 }
 
 enum status bearer_check_role(const struct caller *caller, const struct route *route, struct error *err)

@@ -492,10 +492,7 @@ static enum status certificate_refused(const struct client *client, const struct
                          "certificate for this one (%s)",
                          server->shown, why);
     case X509_V_ERR_CERT_HAS_EXPIRED:
-        return error_set(
-            err, STATUS_IO,
-            "%s: the certificate has expired; renew it on the server, then `systemctl reload chronos` there",
-            server->shown);
+        return error_set(err, STATUS_IO, "%s: the certificate has expired; renew it on the server", server->shown);
     case X509_V_ERR_CERT_NOT_YET_VALID:
         return error_set(err, STATUS_IO,
                          "%s: the certificate is not valid yet; compare the clocks of this machine and of the server",

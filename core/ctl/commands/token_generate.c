@@ -60,9 +60,7 @@ static int show(struct invocation *invocation, const char *name, const char *tok
     else if (invocation->format == FORMAT_NAME)
         buffer_appendf(out, "%s\n%s\n", token, line);
     else if (invocation->out_is_terminal)
-        buffer_appendf(out,
-                       SHOWN_ONCE "Its line for auth.tokens_file of every node, which then need a SIGHUP:\n\n  %s\n",
-                       token, line);
+        buffer_appendf(out, SHOWN_ONCE "Its line for auth.tokens_file of every node:\n\n  %s\n", token, line);
     else { /* with ">>tokens" only the line must go to standard output */
         buffer_appendf(out, "%s\n", line);
         (void)fprintf(stderr, SHOWN_ONCE "Its line for auth.tokens_file went to standard output.\n", token);

@@ -323,6 +323,15 @@ static void three_that_all_dial_each_other(void **state)
     harness_end(&h);
 }
 
+static enum status reload_tls(struct transport *transport, const struct tls_files *paths, struct error *err)
+{
+    struct tls_context *tls;
+    enum status status = tls_context_new(paths, &tls, err);
+    if (status == STATUS_OK)
+        transport_set_tls(transport, tls);
+    return status;
+}
+
 static void new_keys_for_new_links(void **state)
 {
     struct harness h;
@@ -339,8 +348,8 @@ static void new_keys_for_new_links(void **state)
     start_two(&h);
     wrong = tls_of[0];
     wrong.key_file = tls_of[1].key_file;
-    assert_int_equal(transport_reload_tls(h.nodes[0].transport, &wrong, &err), STATUS_INVALID);
-    assert_int_equal(transport_reload_tls(h.nodes[0].transport, &tls_of[1], &err), STATUS_OK);
+    assert_int_equal(reload_tls(h.nodes[0].transport, &wrong, &err), STATUS_INVALID);
+    assert_int_equal(reload_tls(h.nodes[0].transport, &tls_of[1], &err), STATUS_OK);
     assert_true(send_text(&h, 0, 1, LANE_CONTROL, "no link is down"));
     AWAIT(&h, h.nodes[1].frames == 1);
     assert_in_range(transport_tls_expires_s(h.nodes[0].transport) - time(NULL), 86400, 10 * 86400);
@@ -387,11 +396,11 @@ static void new_keys_for_old_links(void **state)
     (void)state;
     start_two(&h);
     if (with_tls != NULL) {
-        assert_int_equal(transport_reload_tls(h.nodes[0].transport, &tls_of[0], &err), STATUS_OK);
+        assert_int_equal(reload_tls(h.nodes[0].transport, &tls_of[0], &err), STATUS_OK);
         keep_sending(&h, 4);
-        assert_int_equal(transport_reload_tls(h.nodes[0].transport, &tls_of[0], &err), STATUS_OK);
+        assert_int_equal(reload_tls(h.nodes[0].transport, &tls_of[0], &err), STATUS_OK);
         /* two reloads in a row */
-        assert_int_equal(transport_reload_tls(h.nodes[0].transport, &tls_of[0], &err), STATUS_OK);
+        assert_int_equal(reload_tls(h.nodes[0].transport, &tls_of[0], &err), STATUS_OK);
         h.nodes[0].frames = h.nodes[1].frames = 0;
         keep_sending(&h, 6);
         assert_true(h.nodes[0].dialled.ups <= 8 && h.nodes[1].dialled.ups <= 8);
@@ -426,14 +435,14 @@ static void new_keys_that_nobody_takes(void **state)
     if (with_tls != NULL) {
         struct tls_files tls = certificate_tls(&foreign);
         tls.ca_file = tls_of[0].ca_file;
-        assert_int_equal(transport_reload_tls(h.nodes[0].transport, &tls, &err), STATUS_OK);
+        assert_int_equal(reload_tls(h.nodes[0].transport, &tls, &err), STATUS_OK);
         AWAIT(&h, node_stats(&h, 0).dials_failed > 0 && node_stats(&h, 1).dials_failed > 0);
         for (int i = 0; i < 50; i++)
             turn(&h);
         assert_int_equal(node_stats(&h, 0).dials_failed, 2); /* one try for each lane; the next one comes much later */
         keep_sending(&h, 2);
         assert_int_equal(h.nodes[0].dialled.ups + h.nodes[1].dialled.ups, 4);
-        assert_int_equal(transport_reload_tls(h.nodes[0].transport, &tls_of[0], &err), STATUS_OK);
+        assert_int_equal(reload_tls(h.nodes[0].transport, &tls_of[0], &err), STATUS_OK);
     }
     harness_end(&h);
 }
@@ -446,7 +455,7 @@ static void a_peer_dies_while_links_are_made_anew(void **state)
         struct harness h;
         struct error err;
         start_two(&h);
-        assert_int_equal(transport_reload_tls(h.nodes[0].transport, &tls_of[0], &err), STATUS_OK);
+        assert_int_equal(reload_tls(h.nodes[0].transport, &tls_of[0], &err), STATUS_OK);
         for (int i = 0; i < turns; i++)
             turn(&h);
         node_stop(&h, 1);
