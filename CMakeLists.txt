@@ -45,7 +45,7 @@ install(FILES README.md CONTRIBUTING.md LICENSE CHANGELOG.md configs/chronos.yam
 install(DIRECTORY configs/prometheus configs/grafana DESTINATION ${CMAKE_INSTALL_DOCDIR}/configs)
 install(FILES core/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/core)
 install(FILES packaging/README.md packaging/repo.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
-install(DIRECTORY packaging/ansible packaging/container packaging/kubernetes DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
+install(DIRECTORY packaging/ansible packaging/container packaging/helm packaging/kubernetes DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN man EXCLUDE)
 
 if(CHRONOS_TESTS)

@@ -1,5 +1,5 @@
 # For cert-manager, instead of certificates.sh; kustomization.yaml does not include it. It makes an authority for these nodes only, and one
-# certificate with the names of all pods. After each renewal send the nodes a SIGHUP: docs/operation/kubernetes.md, "Reload".
+# certificate with the names of all pods. The nodes use each renewed certificate without a restart.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
