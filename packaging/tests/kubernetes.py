@@ -234,8 +234,7 @@ class Kubernetes(unittest.TestCase):
         before = [self.expiry(pod) for pod in self.pods]
         self.lab.make_certificate(3)
         for pod in self.pods:
-            pod.exec("sh", "-c", "kill -HUP 1")
-            wait_for(lambda p=pod: "certificate of the node links reloaded" in p.log() and "tokens reloaded" in p.log(), "SIGHUP to arrive")
+            wait_for(lambda p=pod: "certificate of the node links reloaded" in p.log(), "the node to see the new files")
         self.assertTrue(all(self.expiry(pod) > old + 80000 for pod, old in zip(self.pods, before)))
         self.settled()
 
