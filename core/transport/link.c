@@ -312,13 +312,14 @@ static enum status check_hello(struct link *link, struct hello *remote, struct e
 }
 
 /* A node that connects again has either lost its old link, which this node may not have noticed, or replaces it. In
- * the second case the frames sent on the old link are still handled until the other node closes it. */
+ * the second case the frames sent on the old link are still handled until the other node closes it. A link that is
+ * already closing counts too: its `down` would follow the `up` of the new link, and the owner would forget the node. */
 static void replace_older(struct link *link)
 {
     struct transport *transport = link->transport;
     for (uint32_t i = 0; i < TRANSPORT_LINKS_MAX; i++) {
         struct link *other = transport->links[i];
-        if (other == NULL || other == link || other->is_dialled || other->state != LINK_OPEN ||
+        if (other == NULL || other == link || other->is_dialled || !other->is_up ||
             other->remote.node != link->remote.node || other->remote.lane != link->remote.lane)
             continue;
         other->is_replaced = true;

@@ -29,7 +29,8 @@ struct transport_ops {
      * is refused and gets the text of `err`. */
     bool (*admit)(void *arg, const struct hello *remote, bool is_dialled, struct error *err);
     void (*up)(void *arg, struct transport_link link, const struct hello *remote, bool is_dialled);
-    /* Called once for every `up`, except if a newer link of the same lane replaced this one. */
+    /* Called once for every `up`, except if a newer link of the same lane replaced this one. So an accepted
+     * link never goes down after the `up` of a newer one. */
     void (*down)(void *arg, struct transport_link link, const struct hello *remote, bool is_dialled);
     /* The payload is borrowed for the call. False and `err`: the frame is malformed, and the link is closed. */
     bool (*frame)(void *arg, struct transport_link link, const struct hello *remote, bool is_dialled, uint8_t type,

@@ -22,6 +22,7 @@ static void on_up(void *arg, struct transport_link link, const struct hello *rem
     struct side *side = is_dialled ? &node->dialled : &node->accepted;
     side->up[remote->lane]++;
     side->ups++;
+    side->downs_since_up = 0;
     side->newest[remote->lane] = link;
 }
 
@@ -33,6 +34,7 @@ static void on_down(void *arg, struct transport_link link, const struct hello *r
     assert_true(side->up[remote->lane] > 0);
     side->up[remote->lane]--;
     side->downs++;
+    side->downs_since_up++;
 }
 
 static bool on_frame(void *arg, struct transport_link link, const struct hello *remote, bool is_dialled, uint8_t type,

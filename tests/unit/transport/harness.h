@@ -10,7 +10,7 @@
 enum { NODES_MAX = 4, KEPT_MAX = 1 << 22 };
 
 struct side { /* links that are up, according to the callbacks */
-    uint32_t up[LANE_COUNT], ups, downs;
+    uint32_t up[LANE_COUNT], ups, downs, downs_since_up;
     struct transport_link newest[LANE_COUNT];
 };
 

@@ -117,6 +117,25 @@ static void start(struct harness *h)
     node_start(h, 0, NULL);
 }
 
+/* The owner would take a late `down` for the end of the new link. */
+static void a_link_ends_in_the_turn_in_which_the_next_begins(void **state)
+{
+    struct harness h;
+    const struct hello hello = stranger();
+    (void)state;
+    start(&h);
+    struct caller next = call(&h, 0), old = call(&h, 0); /* accepted in this order */
+    say_hello(&old, &hello);
+    AWAIT(&h, h.nodes[0].accepted.ups == 1);
+    hang_up(&old);
+    say_hello(&next, &hello);
+    AWAIT(&h, h.nodes[0].accepted.ups == 2);
+    assert_int_equal(h.nodes[0].accepted.downs_since_up, 0);
+    hang_up(&next);
+    AWAIT(&h, h.nodes[0].accepted.downs_since_up == 1);
+    harness_end(&h);
+}
+
 /* --- other data instead of an introduction --- */
 
 static void garbage(void **state)
@@ -423,6 +442,7 @@ static void certificates(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_link_ends_in_the_turn_in_which_the_next_begins),
         cmocka_unit_test(garbage),
         cmocka_unit_test(frames_before_an_introduction),
         cmocka_unit_test(those_who_say_nothing),
