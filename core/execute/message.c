@@ -273,6 +273,7 @@ static void write_single(struct run_message *message, const cJSON *event)
     append_fact(out, "Noticed: ", event, "at");
     if (attempts > 0)
         buffer_appendf(out, "Attempts: %d\n", attempts);
+    append_fact(out, "Cause: ", event, "cause");
     append_fact(out, "Execution: ", event, "execution");
     if (text_of(event, "url")[0] != '\0')
         buffer_appendf(out, "Link: %s\n", text_of(event, "url"));

@@ -114,11 +114,15 @@ static void say_end(struct verdict *verdict, const struct found_run *run, const 
                       : run->status == RUN_TIMEOUT   ? "took too long"
                       : run->status == RUN_CANCELLED ? "was cancelled"
                                                      : "was lost";
-    if (run->status == RUN_RUNNING)
+    if (cJSON_HasObjectItem(execution, "detached"))
+        verdict_say(verdict, "It has started, and no node watches it.");
+    else if (run->status == RUN_RUNNING)
         verdict_say(verdict, "It runs on %s.", node != NULL ? node : "a node");
     else
         verdict_say(verdict, "It ran on %s and %s%s%s.", node != NULL ? node : "a node", end, error != NULL ? ": " : "",
                     error != NULL ? error : "");
+    if (run->status != RUN_RUNNING && text_of(execution, "cause") != NULL)
+        verdict_say(verdict, "The cause is %s.", text_of(execution, "cause"));
     if (run->trigger == TRIGGER_MANUAL)
         verdict_say(verdict, "Somebody started it.");
     if (run->trigger == TRIGGER_CATCHUP)
@@ -233,6 +237,8 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
         if (reason != REASON_NONE)
             verdict_judge_reason(verdict, EXPLAIN_RAN, reason);
     }
+    if (text_of(execution, "waiting_for") != NULL)
+        verdict_say(verdict, "It waits: %s.", text_of(execution, "waiting_for"));
     say_hosts(verdict, cJSON_GetObjectItemCaseSensitive(execution, "hosts"));
     if (reason == REASON_RESTORED)
         status = say_restore_of_run(e, execution, verdict);

@@ -8,6 +8,7 @@
  *           pings with a period, a rid and a new key (state/apply/ping*.c); runs that retention keeps (history.h)
  *           reasons for what a restore drops (restores.h); fencing numbers (state/apply/fencing.c)
  *           runs that wait for a connection or for their team (REPORT_WAITS); hosts (state/hosts/rows.h)
+ *           attempts that outlive their node, and causes (state/apply/detach.h)
  *
  * For a new type of entry, a changed meaning of one, or a new format of a row: add a level above and raise
  * FEATURE_LEVEL. Write it only once that level is in force; read it always. */

@@ -87,3 +87,14 @@ test("an error that says more than the exit code", () => {
   assert.equal(beyondExit({error: "the process exited with code 2"}), "");
   assert.equal(beyondExit({error: null}), "");
 });
+
+test("a run says why it waits, and the cause of its end", () => {
+  const run = {job_name: "report", status: "running", reason: null, node_id: "n1", started_at: "2026-12-24T10:29:00Z", attempts: []};
+  assert.equal(sentence({...run, waiting_for: "no node has 8 GiB"}, NOW), "report waits: no node has 8 GiB");
+  setAway(["n1"]);
+  assert.equal(sentence({...run, reason: "detached", detached: true}, NOW), "report waits for a node to attach");
+  setAway([]);
+  assert.equal(result({...run, status: "failed", exit_code: 137, cause: "out_of_memory"}, NOW), "failed: out of memory");
+  assert.equal(result({...run, status: "lost", reason: "node_loss", cause: "job_missing"}, NOW), "lost: job missing");
+  assert.equal(result({...run, status: "lost", reason: "not_attached"}, NOW), "lost: no node could attach to it");
+});

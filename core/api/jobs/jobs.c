@@ -182,7 +182,7 @@ static enum status append_health(const struct api *api, const struct caller *cal
 void open_runs_append(const struct run_counts *counts, struct buffer *out)
 {
     enum reason most = REASON_NONE;
-    if (counts->waiting == 0)
+    if (counts->waiting + counts->detached + counts->held_up == 0)
         return;
     for (int reason = REASON_NONE + 1; reason < REASON_COUNT; reason++)
         if (counts->reasons[reason] > (most != REASON_NONE ? counts->reasons[most] : 0))
@@ -190,6 +190,10 @@ void open_runs_append(const struct run_counts *counts, struct buffer *out)
     buffer_appendf(out, ",\"open_runs\":{\"running\":%u,\"waiting\":%u", counts->running, counts->waiting);
     if (most != REASON_NONE)
         buffer_appendf(out, ",\"reason\":\"%s\",\"with_reason\":%u", reason_name(most), counts->reasons[most]);
+    if (counts->detached > 0)
+        buffer_appendf(out, ",\"detached\":%u", counts->detached);
+    if (counts->held_up > 0)
+        buffer_appendf(out, ",\"waiting_in_executor\":%u", counts->held_up);
     buffer_append_char(out, '}');
 }
 

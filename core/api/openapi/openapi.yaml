@@ -1399,6 +1399,10 @@ types:
     completed_at: time or null
     duration_ms: integer or null
     next_attempt_at?: time or null - while the run waits for its next attempt
+    detached?: boolean - true while no node watches the attempt
+    waiting_for?: text - why the attempt waits in its executor, or why no node attaches
+    cause?: text - of the newest attempt that has ended
+    output_lost?: boolean - of that attempt
     attempts: list 0..ATTEMPTS_KEPT of Attempt - the first and the newest ones
     exit_code?: integer or null
     status_code?: integer or null - of a webhook
@@ -1427,6 +1431,8 @@ types:
     outcome: RunStatus or null - null while the attempt runs
     exit_code?: integer or null
     status_code?: integer or null
+    cause?: text - the executor's name for this end, such as out_of_memory
+    output_lost?: boolean - true if the executor could not get all output
     error: text or null
   StartedExecution:
     like: Execution
@@ -2138,6 +2144,8 @@ types:
     waiting: integer - all other runs that have not ended
     reason?: Reason - the most frequent one of those that wait
     with_reason?: integer - how many wait for it
+    detached?: integer - running ones that no node watches
+    waiting_in_executor?: integer - other running ones that have a waiting_for
   AttentionCounts:
     jobs: integer
     enabled: integer

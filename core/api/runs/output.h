@@ -16,6 +16,8 @@ struct reading {
     char node[NODE_TEXT_SIZE];      /* the node that ran the attempt; "": unknown */
     bool is_open;
     bool has_attempt_ended; /* of an open run */
+    bool can_move;          /* the attempt has a handle, so another node may continue its output */
+    bool is_copy_stale;     /* output on this node is from before a takeover */
     bool is_in_record;      /* the record has the complete output, byte for byte */
     uint64_t offset, limit;
     struct buffer record; /* of a finished run: the output in its record */

@@ -88,7 +88,7 @@ static void on_failure(struct follower *follower)
     bool is_over = follower->reading.newest > follower->attempt;
     if (is_over && !follower->is_only_attempt) { /* the node that ran it is lost: continue with the next attempt */
         next_attempt(follower, 0);
-    } else if (follower->failed_ms == 0) {
+    } else if (follower->failed_ms == 0 || follower->reading.can_move) {
         follower->failed_ms = now;
     } else if ((is_over || now - follower->failed_ms > UNREADABLE_MS) && all->api->server != NULL) {
         http_stream_cut(all->api->server, follower->token);
@@ -134,7 +134,7 @@ static void on_piece(void *arg, uint64_t number, const struct outcome *outcome)
     if (outcome->status == STATUS_OK) {
         buffer_append(&reading->out, outcome->output->piece.data, outcome->output->piece.size);
         reading->total = outcome->output->total;
-        reading->is_complete = outcome->output->is_complete;
+        reading->is_complete = outcome->output->is_complete && !reading->can_move;
     } else if (outcome->status == STATUS_NOT_FOUND) {
         output_take_record(reading);
     }

@@ -196,7 +196,7 @@ static void on_piece(struct operation *operation, const struct outcome *outcome)
     uint32_t asked = output_next_range(reading).size_max;
     buffer_append(&reading->out, outcome->output->piece.data, outcome->output->piece.size);
     reading->total = outcome->output->total;
-    reading->is_complete = outcome->output->is_complete;
+    reading->is_complete = outcome->output->is_complete && !reading->can_move;
     bool is_all = outcome->output->piece.size < asked || reading->out.size == reading->limit;
     if (is_all || reading->out.failed != STATUS_OK) {
         finish(operation);

@@ -42,6 +42,7 @@ static void describe_open(struct reading *reading, const struct open_run *open)
         reading->attempt = open->attempt;
     bool is_between = open->attempt > 0 && open->phase != PHASE_ASSIGNED && open->phase != PHASE_RUNNING;
     reading->has_attempt_ended = reading->attempt < open->attempt || (reading->attempt == open->attempt && is_between);
+    reading->can_move = reading->attempt == open->attempt && open->extras.attachment.handle.size > 0;
     if (reading->attempt == open->attempt)
         note_node(reading, open->node);
     for (uint32_t i = 0; i < open->history_count; i++)
@@ -143,6 +144,21 @@ static enum status describe_named_host(struct state_view *view, struct reading *
 
 /* --- any run --- */
 
+static bool is_elsewhere(const struct api *api, const struct reading *reading)
+{
+    return reading->attempt > 0 && reading->node[0] != '\0' &&
+           strcmp(reading->node, cluster_node_id(api->config.cluster)) != 0;
+}
+
+/* The node that attaches to an attempt has all its output, and those before it keep a part. */
+static bool has_other_owner(const struct api *api, struct state_view *view, const struct reading *reading)
+{
+    struct node_row node;
+    struct error ignored; /* then this node's output counts */
+    return is_elsewhere(api, reading) && id_compare(&reading->stored, &reading->execution) == 0 &&
+           state_get_node(view, reading->node, &node, &ignored) == STATUS_OK;
+}
+
 enum status output_find(struct api *api, struct reading *reading, struct error *err)
 {
     static struct open_run open;
@@ -169,6 +185,7 @@ enum status output_find(struct api *api, struct reading *reading, struct error *
     } else if (status == STATUS_OK) {
         status = describe_one_host(&view, reading, err);
     }
+    reading->is_copy_stale = status == STATUS_OK && has_other_owner(api, &view, reading);
     state_view_end(&view);
     return status;
 }
@@ -186,18 +203,13 @@ void output_take_record(struct reading *reading)
                   (size_t)(left < reading->limit ? left : reading->limit));
 }
 
-static bool is_elsewhere(const struct api *api, const struct reading *reading)
-{
-    return reading->attempt > 0 && reading->node[0] != '\0' &&
-           strcmp(reading->node, cluster_node_id(api->config.cluster)) != 0;
-}
-
 enum status output_read_here(struct api *api, struct reading *reading, struct error *err)
 {
     enum status status = STATUS_NOT_FOUND;
-    if (reading->attempt > 0)
+    if (reading->attempt > 0 && !reading->is_copy_stale)
         status = runner_output(api->config.runner, &reading->stored, reading->attempt, reading->offset,
                                (size_t)reading->limit, &reading->out, &reading->total, &reading->is_complete, err);
+    reading->is_complete &= !reading->can_move;
     if (status != STATUS_NOT_FOUND)
         return status;
     if (is_elsewhere(api, reading) && !reading->is_in_record)
@@ -210,7 +222,7 @@ enum status output_read_marks(struct api *api, struct reading *reading)
 {
     struct error ignored; /* the lines then have no times */
     enum status status = STATUS_NOT_FOUND;
-    if (reading->attempt > 0)
+    if (reading->attempt > 0 && !reading->is_copy_stale)
         status = runner_output_marks(api->config.runner, &reading->stored, reading->attempt, &reading->marks, &ignored);
     return status == STATUS_NOT_FOUND && is_elsewhere(api, reading) ? STATUS_NOT_FOUND : STATUS_OK;
 }

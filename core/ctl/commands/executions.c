@@ -174,10 +174,17 @@ void append_run_error(const char *error, const char *status, struct buffer *out)
 void add_result_cell(struct table *table, const cJSON *execution)
 {
     const char *error = member_string(execution, "error"), *reason = member_string(execution, "reason");
-    const char *host = member_string(execution, "host");
+    const char *host = member_string(execution, "host"), *cause = member_string(execution, "cause");
+    const char *why = member_string(execution, "waiting_for");
     int64_t exit_code = member_int(execution, "exit_code", -1), status_code = member_int(execution, "status_code", -1);
     if (cJSON_HasObjectItem(execution, "waits_for"))
         add_wait_cell(table, cJSON_GetObjectItemCaseSensitive(execution, "waits_for"));
+    else if (member_true(execution, "detached"))
+        table_cellf(table, CELL_PLAIN, "detached: %s", why != NULL ? why : "waits for a node to attach");
+    else if (why != NULL)
+        table_cellf(table, CELL_PLAIN, "waits: %s", why);
+    else if (cause != NULL)
+        table_cellf(table, CELL_PLAIN, "%s%s%s", cause, error != NULL ? ": " : "", error != NULL ? error : "");
     else if (member_is(execution, "status", "lost") && member_is(execution, "reason", "host_lost") && host != NULL)
         table_cellf(table, CELL_PLAIN, "unknown on %s (host_lost)", host);
     else if (error != NULL)
@@ -189,7 +196,8 @@ void add_result_cell(struct table *table, const cJSON *execution)
     else if (status_code >= 0)
         table_cellf(table, CELL_PLAIN, "HTTP %" PRId64, status_code);
     else if (exit_code >= 0)
-        table_cellf(table, CELL_PLAIN, "exit %" PRId64, exit_code);
+        table_cellf(table, CELL_PLAIN, "exit %" PRId64 "%s", exit_code,
+                    member_true(execution, "output_lost") ? ", output lost" : "");
     else
         table_cell(table, CELL_PLAIN, NULL);
 }

@@ -34,12 +34,21 @@ static enum status may_detach(struct apply *a, const struct open_run *run, const
     return executor_detaches(a, run, ret);
 }
 
+/* The status stays, but listeners get an event. */
+static enum status save_as_news(struct apply *a, const struct open_run *run)
+{
+    enum status status = save_open(a, run);
+    if (!status)
+        a->changes->items[a->changes->count - 1].is_new_status = true;
+    return status;
+}
+
 static enum status save_waiting_for(struct apply *a, struct open_run *run, struct bytes why)
 {
     char text[ERROR_TEXT_SIZE];
     report_copy_text(why, text);
     run->extras.attachment.waiting_for = texts_one(text);
-    enum status status = save_open(a, run);
+    enum status status = save_as_news(a, run);
     run->extras.attachment.waiting_for = (struct bytes){NULL, 0};
     return status;
 }
@@ -85,14 +94,17 @@ static void store_handle(const struct apply *a, struct open_run *run, const stru
 
 enum status note_attached(struct apply *a, struct open_run *run, const struct run_report *report)
 {
-    if (run->extras.attachment.detached_ms != 0) {
+    const bool was_detached = run->extras.attachment.detached_ms != 0;
+    if (was_detached) {
         run->extras.attachment.detached_ms = 0;
         run->extras.attachment.waiting_for = (struct bytes){NULL, 0};
         run->reason = REASON_NONE;
     }
     if (report->kind == REPORT_HANDLE)
         store_handle(a, run, report);
-    return report->kind == REPORT_WAITING_FOR ? save_waiting_for(a, run, report->error) : save_open(a, run);
+    if (report->kind == REPORT_WAITING_FOR)
+        return save_waiting_for(a, run, report->error);
+    return was_detached ? save_as_news(a, run) : save_open(a, run);
 }
 
 enum status end_unattached(struct apply *a, struct open_run *run, struct job_marks *marks)

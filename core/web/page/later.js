@@ -1,4 +1,5 @@
 // Entry of the second script: parts/later.js loads it when somebody opens one of these views or parts.
+export {Attempts} from "./parts/attempts.js";
 export {Decide, Paused} from "./parts/decide.js";
 export {Ended, Repaired} from "./parts/ended.js";
 export {Adopt} from "./views/adopt.js";

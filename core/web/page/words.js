@@ -192,7 +192,7 @@ export function setAway(nodes) {
   nodes.forEach((node) => away.add(node));
 }
 /** Whether a run was going on at a node that cannot be reached: nobody knows what became of it. */
-export const isAway = (run) => away.size > 0 && run.status === "running" && away.has(run.node_id);
+export const isAway = (run) => away.size > 0 && run.status === "running" && run.reason !== "detached" && away.has(run.node_id);
 
 const WAITS = {
   not_reported: "not reported yet",
@@ -208,6 +208,7 @@ const WAITS = {
   ping: "waits for a ping",
   paused: "waits for the end of a pause",
   retry: "waits for the next attempt",
+  detached: "waits for a node to attach",
   shutdown: "waits: its node was stopped",
   node_loss: "waits: its node went away",
   node_restart: "waits: its node restarted",
@@ -241,6 +242,8 @@ const ENDS = {
   node_restart: "lost: its node restarted",
   executor_failed: "lost: the plugin that ran it stopped",
   shutdown: "lost: its node was stopped",
+  detached: WAITS.detached,
+  not_attached: "lost: no node could attach to it",
   restored: "lost: the cluster was restored from a backup",
   quarantined: "stopped: the job crashed its executor",
 };
@@ -264,6 +267,7 @@ export const beyondExit = (run) => /^the process exited with code \d+[;:] (.*)/s
 /** Why an attempt or a run ended badly: "exit code 1", "the server answered 503" */
 export function cause(run) {
   if (run.reason === "no_ping") return "no ping came in time";
+  if ("cause" in run) return run.cause.replaceAll("_", " ");
   if (run.status_code) return `the server answered ${run.status_code}`;
   const signal = run.exit_code > 128 && run.exit_code < 160 ? `, killed (signal ${run.exit_code - 128})` : "";
   if (run.exit_code) return `exit code ${run.exit_code}${signal}`;
@@ -279,8 +283,8 @@ function obstacle(run) {
 }
 
 /** "4 running, 186 waiting (180 for capacity)" */
-export const openRuns = ({running, waiting, reason, with_reason: some}) =>
-  `${running} running, ${waiting} waiting${reason ? ` (${some < waiting ? `${some} for ` : ""}${reason})` : ""}`;
+export const openRuns = ({running, waiting, reason, with_reason: some, detached = 0}) =>
+  `${running} running${detached ? ` (${detached} detached)` : ""}, ${waiting} waiting${reason ? ` (${some < waiting ? `${some} for ` : ""}${reason})` : ""}`;
 
 /** What the counts of a run on many hosts say; empty if its status says all. */
 function onMany({status, hosts: {total, pending, running, success, failed, unknown, paused}}) {
@@ -300,11 +304,12 @@ export function hostResult(one, now) {
 
 /** What became of a run: "succeeded", "failed: exit code 1", "skipped: the previous run was still running" */
 export function result(run, now) {
-  const reason = run.status === "pending" ? WAITS[run.reason] : run.status === "timeout" ? null : ENDS[run.reason];
+  const reason = run.status === "pending" ? WAITS[run.reason] : run.status === "timeout" || (run.status === "lost" && "cause" in run) ? null : ENDS[run.reason];
   if (reason) return obstacle(run) || reason;
   if ("hosts" in run && run.hosts && onMany(run)) return onMany(run);
   if (ON_HOSTS[run.reason]) return `${run.status === "pending" ? "waits" : run.status}: ${ON_HOSTS[run.reason]}`;
   if (isAway(run)) return `running on ${run.node_id}, which cannot be reached`;
+  if ("waiting_for" in run) return `waits: ${run.waiting_for}`;
   switch (run.status) {
     case "success":
       return "succeeded";
@@ -313,7 +318,7 @@ export function result(run, now) {
     case "timeout":
       return run.duration_ms ? `timed out after ${about(run.duration_ms)}` : "timed out";
     case "lost":
-      return "lost: its node went away";
+      return `lost: ${"cause" in run ? cause(run) : "its node went away"}`;
     case "pending":
       return "waits for its start";
     case "running":
@@ -328,7 +333,7 @@ export function sentence(run, now) {
   const words = result(run, now);
   if (isAway(run)) return `${run.job_name} runs on ${run.node_id}, which cannot be reached`;
   if (/^(paused: |running: |not reported)/.test(words)) return `${run.job_name} is ${words}`;
-  if (run.status === "running" && run.started_at) return `${run.job_name} has run for ${about(now - Date.parse(run.started_at))}`;
+  if (words.startsWith("running") && run.started_at) return `${run.job_name} has run for ${about(now - Date.parse(run.started_at))}`;
   return `${run.job_name} ${/^(skipped|cancelled|lost|missed|stopped)/.test(words) ? "was " : ""}${words}`;
 }
 

@@ -10,7 +10,7 @@ target_link_libraries(chronos_scheduler_sim PRIVATE chronos_flags
   PUBLIC chronos_scheduler chronos_state_check PkgConfig::CMOCKA)
 target_link_options(chronos_scheduler_sim PUBLIC -Wl,--wrap=random_bytes_secure)
 
-foreach(test job_table slots missed overlap runs placement all_nodes expiry leases edits reload faults clock backfills random when together turns offers)
+foreach(test job_table slots missed overlap runs placement all_nodes expiry leases edits reload faults clock backfills random when together turns offers detached)
   chronos_unit_test(scheduler_${test} SOURCES test_${test}.c USES chronos_scheduler_sim)
   add_dependencies(test_scheduler_${test} abi_fixtures)
 endforeach()

@@ -451,7 +451,8 @@ void sim_node_up_tagged(struct sim *sim, const char *name, uint32_t capacity, co
                            .capacity = capacity,
                            .lease_ms = sim->lease_ms,
                            .version = "1",
-                           .executor_count = 1};
+                           .executor_count = 1,
+                           .detaching = sim->nodes_detach};
     struct buffer command = command_buffer();
     int i = node_index(sim, name);
     if (i < 0) {

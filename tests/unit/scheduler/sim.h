@@ -180,6 +180,7 @@ struct sim {
     uint32_t fail_attempts;              /* number of failing first attempts per run */
     bool random_runs;                    /* random durations and results */
     bool nodes_silent;                   /* nodes do not start their runs */
+    bool nodes_detach;                   /* new nodes announce that attempts can outlive them */
     bool forced;                         /* there were forced runs, so overlap is not checked */
 
     struct sim_node nodes[SIM_NODES];

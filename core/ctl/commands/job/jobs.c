@@ -314,7 +314,13 @@ void append_open_runs(const cJSON *counts, struct buffer *out)
 {
     const int64_t waiting = member_int(counts, "waiting", 0), some = member_int(counts, "with_reason", 0);
     const char *reason = member_string(counts, "reason");
-    buffer_appendf(out, "%" PRId64 " running, %" PRId64 " waiting", member_int(counts, "running", 0), waiting);
+    const int64_t detached = member_int(counts, "detached", 0), held = member_int(counts, "waiting_in_executor", 0);
+    buffer_appendf(out, "%" PRId64 " running", member_int(counts, "running", 0));
+    if (detached > 0)
+        buffer_appendf(out, " (%" PRId64 " detached)", detached);
+    if (held > 0)
+        buffer_appendf(out, " (%" PRId64 " waiting in the executor)", held);
+    buffer_appendf(out, ", %" PRId64 " waiting", waiting);
     if (member_is(counts, "reason", "waiting") && some >= waiting)
         buffer_append_string(out, " for earlier runs");
     else if (reason != NULL && some < waiting)

@@ -74,9 +74,10 @@ static void write_sample(struct apply *a, struct json_writer *w)
     json_object_end(w);
 }
 
-/* From the part of the output that the state has. */
-static enum status write_output(struct apply *a, struct json_writer *w, struct bytes execution)
+/* The cause of a failed run, and lines from the part of its output that the state has. */
+static enum status write_failure(struct apply *a, struct json_writer *w, struct bytes execution, bool with_output)
 {
+    static const char key[] = "\"cause\":";
     struct execution_row row;
     struct bytes bytes;
     cJSON *run = NULL;
@@ -84,11 +85,16 @@ static enum status write_output(struct apply *a, struct json_writer *w, struct b
         execution.size == ID_SIZE ? apply_get(a, STATE_EXECUTIONS, execution, &bytes) : STATUS_NOT_FOUND;
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    if (!with_output && memmem(bytes.data, bytes.size, key, sizeof key - 1) == NULL)
+        return STATUS_OK;
     if (execution_row_decode(bytes, &row, a->err) || json_parse(row.json.data, row.json.size, &run, a->err))
         return state_wrap_row(a->err, STATE_EXECUTIONS, execution);
     const char *output = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(run, "output"));
+    const char *cause = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(run, "cause"));
+    if (cause != NULL)
+        json_member_string(w, "cause", cause);
     struct bytes lines = text_last_lines(output != NULL ? output : "", MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MAX);
-    if (lines.size > 0) {
+    if (with_output && lines.size > 0) {
         json_key(w, "output");
         json_string_bytes(w, lines.data, lines.size);
     }
@@ -117,8 +123,8 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
     if (is_first)
         buffer_append(&a->state->alerted, job.bytes, sizeof job.bytes);
     json_member_string(w, "alert_key", key);
-    return notifier->rules.tells_output && event->kind == EVENT_FAILED ? write_output(a, w, event->executions)
-                                                                       : STATUS_OK;
+    return event->kind == EVENT_FAILED ? write_failure(a, w, event->executions, notifier->rules.tells_output != 0)
+                                       : STATUS_OK;
 }
 
 static enum status take_event(struct apply *a, struct json_writer *w, const struct job_spec *notifier, uint32_t index,

@@ -92,12 +92,12 @@ function readCodes([line = "", ...more]) {
 export function PipelineFields({job, set, errorOf}) {
   const [isUsed] = useState(PIPELINE_FIELDS.some((name) => job[name])); // at first: the part stays open when that changes
   const own = (name) => ({error: errorOf(name), onChange: (next) => set(name, next)});
-  const help = {shell: "The command writes name=value lines to the file $CHRONOS_OUTPUTS.", http: "A name and a JSON pointer into the answer, such as id /data/id."}[job.executor] || "";
+  const help = {shell: "The command writes name=value lines to the file $CHRONOS_OUTPUTS.", kubernetes: "The container writes name=value lines to the file $CHRONOS_OUTPUTS.", http: "A name and a JSON pointer into the answer, such as id /data/id."}[job.executor] || "";
   return h("details", {className: "field", open: isUsed || Boolean(errorOf(...PIPELINE_FIELDS)) || undefined},
     h("summary", null, "Parameters, outputs, approval, calls"),
     h(Declarations, {params: job.params, errorOf, onChange: (next) => set("params", next)}),
     h(Parsed, {label: "Outputs, one a line", help: `${help} Jobs below use \${output:${job.name || "job"}.name}.`, value: job.outputs, toLines: outputLines, fromLines: readOutputs, ...own("outputs")}),
-    (job.executor === "shell" || job.skip_exit_codes) &&
+    (["shell", "kubernetes"].includes(job.executor) || job.skip_exit_codes) &&
       h(Parsed, {label: "Exit codes that skip the steps below", help: "The run counts as a success.", value: job.skip_exit_codes, toLines: (codes) => [[].concat(codes || []).join(", ")], fromLines: readCodes, ...own("skip_exit_codes")}),
     h(ApprovalFields, {approval: job.approval, ...own("approval")}),
     h(CallFields, {calls: job.calls, errorOf, onChange: (next) => set("calls", next)}),

@@ -24,7 +24,7 @@ const OVERLAP = [
   ["replace", "Cancel the old run"],
   ["queue", "Let the new run wait"],
 ];
-const WORK = {shell: "A command", http: "A web request", smtp: "An e-mail"};
+const WORK = {kubernetes: "A pod in Kubernetes", shell: "A command", http: "A web request", smtp: "An e-mail"};
 const PING = ""; // in place of an executor
 const PRESET = "0 4 * * *";
 const RETRY = {max_attempts: 1, initial_interval: "30s"};
@@ -101,10 +101,25 @@ function Ping({job, schedule, setJob, errorOf}) {
   );
 }
 
+/** Image, command and namespace of a pod. All other options are JSON. */
+function Pod({config, error, onChange}) {
+  const [wantsAll, setWantsAll] = useState(false);
+  if (wantsAll || config.pod_template || Array.isArray(config.command))
+    return h(Fragment, null, h(Options, {config, error, onChange}), h(Known, {executor: "kubernetes"}));
+  const own = (name) => ({value: config[name] || "", onChange: ({target}) => onChange({...config, [name]: target.value || undefined})});
+  return h(Fragment, null,
+    h(Field, {label: "Image", help: "Such as registry.example.com/report:3.", required: true, error, ...own("image")}),
+    h(Field, {label: "Command", help: "Runs with /bin/sh in the container. Empty: the entry point of the image."}, (common) => h("textarea", {...common, rows: 3, ...own("command")})),
+    h(Field, {label: "Namespace", help: "Empty: the first one that the node allows.", ...own("namespace")}),
+    h("p", {className: "field quiet"}, h("button", {type: "button", onClick: () => setWantsAll(true)}, "Show all options")),
+  );
+}
+
 function Work({job, set, errorOf}) {
   const {executor, config} = job;
   const main = {shell: "command", http: "url"}[executor];
   const error = errorOf("config", "executor", "command", "webhook");
+  if (executor === "kubernetes") return h(Pod, {config, error, onChange: (next) => set("config", next)});
   const help =
     executor === "shell"
       ? `Runs with /bin/sh on the ${job.placement?.hosts ? "host" : "node"}. Name secrets as variables or files; everybody who may read the job sees this text.`
@@ -402,7 +417,7 @@ export function Editor({name, query, now}) {
         h(Field, {label: "Name", value: job.name, required: true, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
         h(Field, {label: "What it is for", value: job.description || "", error: errorOf("description"), onChange: (event) => set("description", event.target.value)}),
         h(WorkChoice, {job, isNew: !name, setJob}),
-        job.executor && h(Fragment, null, h(Work, {job, set, errorOf}), !job.placement?.hosts && h(Trial, {job})), // a trial runs on a node
+        job.executor && h(Fragment, null, h(Work, {job, set, errorOf}), !job.placement?.hosts && job.executor !== "kubernetes" && h(Trial, {job})), // a trial runs on a node, and has no handle
         job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
         !job.ping?.every && h(Schedule, {job, set, meaning, errorOf, now}),
         h(Limits, {job, set, errorOf}),

@@ -199,7 +199,7 @@ function pipelineSettings({params, outputs, skip_exit_codes: codes, approval, ca
 function settings(job) {
   const {config = {}, retry_policy: retry, executor} = job;
   const main = {shell: config.command || config.argv?.join(" "), http: `${config.method || "POST"} ${config.url}`}[executor];
-  const options = Object.entries(config).filter(([name]) => !["command", "argv", "url", "method"].includes(name));
+  const options = Object.entries(config).filter(([name]) => !main || !["command", "argv", "url", "method"].includes(name));
   const code = (text) => h("code", null, text);
   return [
     main && [executor === "http" ? "Web request" : "Command", code(main)],

@@ -203,7 +203,8 @@ function Running({items, open, now}) {
       : h("ul", {className: "lines running"},
           runs.map((run) => {
             const elapsed = Math.max(0, now - Date.parse(run.started_at || run.scheduled_time));
-            const usual = run.typical_ms;
+            const waits = run.detached || run.waiting_for;
+            const usual = !waits && run.typical_ms;
             return h("li", {key: run.id},
               h("a", {href: `#/runs/${run.id}`}, run.job_name),
               usual && !isAway(run)
@@ -214,7 +215,7 @@ function Running({items, open, now}) {
                     "aria-label": `${run.job_name}: part of its usual time`,
                   })
                 : null,
-              h("span", {className: "quiet"}, isAway(run) ? `${run.node_id} cannot be reached` : about(elapsed) + (usual ? `, usually ${about(usual)}` : "")),
+              h("span", {className: "quiet"}, isAway(run) ? `${run.node_id} cannot be reached` : waits ? result(run, now) : about(elapsed) + (usual ? `, usually ${about(usual)}` : "")),
             );
           }),
         ),

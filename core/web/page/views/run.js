@@ -1,7 +1,7 @@
 // One run: what became of it, its output as it is written, and its attempts.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {useApi} from "../api.js";
-import {about, beyondExit, clockSeconds, distance, duration, isAway, kind, owner, result, sentence, when} from "../words.js";
+import {about, beyondExit, distance, duration, isAway, kind, owner, sentence, when} from "../words.js";
 import {Approval, decision} from "../parts/approval.js";
 import {Later} from "../parts/later.js";
 import {Action, cancel, disable, Facts, joined, Mark, RunLinks, Title, Waiting} from "../parts/parts.js";
@@ -11,34 +11,6 @@ import {Round} from "../parts/round.js";
 import {Values} from "../parts/values.js";
 
 const TRIGGERS = {manual: "Started by hand", backfill: "Backfill for", replay: "Repeated for", dependency: "Round of", call: "Called for"};
-
-/** Where the time went: waiting, each attempt, and the waits between them. */
-function Attempts({run, now}) {
-  const begin = Date.parse(run.scheduled_time);
-  const end = run.completed_at ? Date.parse(run.completed_at) : now;
-  const whole = Math.max(1, end - begin);
-  return h("section", null,
-    h("h2", null, "Attempts"),
-    h("ol", {className: "phases"},
-      run.attempts.map((attempt) => {
-        const from = attempt.started_at ? Date.parse(attempt.started_at) : begin;
-        const to = attempt.completed_at ? Date.parse(attempt.completed_at) : now;
-        const ended = {...attempt, status: attempt.outcome, attempts: [], duration_ms: to - from};
-        const left = `${Math.max(0, Math.min(99, ((from - begin) / whole) * 100))}%`;
-        return h("li", {key: attempt.attempt},
-          h("span", {className: "track", "aria-hidden": true},
-            h("span", {
-              className: kind({status: attempt.outcome || "running"}),
-              style: {marginLeft: left, width: `${Math.max(0.6, ((to - from) / whole) * 100)}%`},
-            }),
-          ),
-          h("span", null, `${attempt.attempt}: ${attempt.outcome ? result(ended, now) : "running"}`),
-          h("span", {className: "quiet"}, [clockSeconds(from), duration(to - from), attempt.node_id].filter(Boolean).join(", ")),
-        );
-      }),
-    ),
-  );
-}
 
 function facts(run, good, now) {
   const due = Date.parse(run.scheduled_time);
@@ -55,11 +27,13 @@ function facts(run, good, now) {
     run.call?.group && ["Group", run.call.group],
     run.waits_for && ["Lock", h("a", {href: "#/settings/locks"}, run.waits_for.lock)],
     run.waits_for?.holders.length > 0 && ["Held by", joined(run.waits_for.holders.map((one) => h("a", {href: `#/runs/${one.execution}`}, one.job)))],
+    run.cause && ["Cause", run.cause],
+    run.output_lost && ["Output", "a part is lost"],
     run.fencing_number && ["Fencing number", String(run.fencing_number)],
     run.next_attempt_at && ["Next attempt", distance(Date.parse(run.next_attempt_at), now)],
     run.typical_ms && ["Usually", about(run.typical_ms)],
     run.host && ["Host", h("a", {href: `#/hosts/${encodeURIComponent(run.host)}`}, run.host)],
-    run.node_id && ["Node", run.node_id],
+    run.node_id && [run.detached ? "Last node" : "Node", run.node_id],
     run.attempts.length > 0 && ["Attempts", String(run.attempts.at(-1).attempt)],
     run.status !== "success" && good && ["Last success", h("a", {href: `#/runs/${good.id}`}, when(Date.parse(good.scheduled_time), now))],
   ];
@@ -103,7 +77,7 @@ export function Run({name: id, query, now}) {
   const cause = useCause(run);
   if (!run) return h(Waiting, {what: "run with this id", error});
   const title = sentence(run, now);
-  const reason = run.exit_code === null ? run.error && !title.includes(run.error) && run.error : beyondExit(run);
+  const reason = run.detached ? run.waiting_for : (run.exit_code === null || run.cause ? run.error && !title.includes(run.error) && run.error : beyondExit(run));
   return h(Fragment, null,
     h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href}, name)),
     h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
@@ -115,6 +89,6 @@ export function Run({name: id, query, now}) {
     run.hosts?.stopped && h("p", {className: "notice"}, "Too many hosts have failed, so the rollout has stopped: no further host starts."),
     run.hosts ? h(Rollout, {run, first: query.get("host"), now}) : h(Output, {run}),
     h(Round, {run, now}),
-    run.attempts.length > 1 && h(Attempts, {run, now}),
+    run.attempts.length > 1 && h(Later, {part: "Attempts", run, now}),
   );
 }
