@@ -80,7 +80,7 @@ enum status round_begin_work(struct apply *a, const struct id *round)
     return status ? status : is_done ? round_count(a, round, -1) : add_event(a, &event);
 }
 
-/* The run may succeed before its node hears of this. */
+/* The run may succeed before its node receives the cancellation. */
 static enum status cancel_single(struct apply *a, const struct id *execution)
 {
     struct open_run run;
