@@ -70,6 +70,8 @@ struct cluster_member {
 };
 
 struct cluster_status {
+    struct id id;               /* of the cluster; zero: this node belongs to none yet */
+    uint64_t raft_id;           /* of this node */
     bool is_leader, is_ready;   /* is_ready: a leader takes proposals */
     bool is_behind;             /* the node's state is older than the cluster's one second ago, or that is unknown */
     bool is_removed;            /* the cluster has removed this node */

@@ -56,6 +56,7 @@ static void free_attempt(struct attempt *attempt)
     buffer_deinit(&attempt->values);
     buffer_deinit(&attempt->outputs);
     buffer_deinit(&attempt->found);
+    free(attempt->detaching);
     free(attempt->context);
     free(attempt->progress);
     free(attempt);
@@ -290,6 +291,14 @@ struct attempt_times attempts_times(struct attempts *attempts, const struct atte
     return times;
 }
 
+struct detach_news attempts_detach_news(struct attempts *attempts, const struct attempt *attempt)
+{
+    lock(attempts);
+    const struct detach_news news = attempt->detaching->news;
+    unlock(attempts);
+    return news;
+}
+
 struct capture *attempts_capture(struct attempts *attempts, const struct attempt *attempt)
 {
     lock(attempts);
@@ -344,11 +353,12 @@ void attempts_call_begins(struct attempts *attempts, struct attempt *attempt)
 {
     int64_t wall_ms = attempts->clock->wall_ms(attempts->clock->arg);
     uint64_t started_ns = now_ns(attempts), before_ns = 0;
-    if (attempt->found_started_ms != 0 && attempt->found_started_ms < wall_ms)
+    if (attempt->is_found && attempt->found_started_ms != 0 && attempt->found_started_ms < wall_ms)
         before_ns = (uint64_t)(wall_ms - attempt->found_started_ms) * NS_PER_MS;
     lock(attempts);
     attempt->called = true;
-    attempt->started_ms = before_ns > 0 ? attempt->found_started_ms : wall_ms;
+    attempt->started_ms =
+        attempt->found_started_ms != 0 && attempt->found_started_ms < wall_ms ? attempt->found_started_ms : wall_ms;
     attempt->started_ns = before_ns < started_ns ? started_ns - before_ns : 1; /* the machine may have started since */
     unlock(attempts);
 }
@@ -383,6 +393,8 @@ bool attempts_call_failed(struct attempts *attempts, struct attempt *attempt, en
     mask_message(attempt->masker, attempt->trigger, message, masked);
     lock(attempts);
     bool contradicts = attempt->completed;
+    if (!contradicts && attempt->detaching != NULL)
+        attempt->detaching->news.is_refused = true;
     if (!contradicts) {
         attempt->completed = true;
         attempt->ended_ns = now_ns(attempts);
@@ -420,6 +432,8 @@ static bool is_active(const struct attempt *attempt, const struct dispatcher *di
 
 static void lose(struct attempts *attempts, struct attempt *attempt, const char *message, uint64_t now)
 {
+    if (attempt->detaching != NULL)
+        attempt->detaching->news.is_orphaned = true;
     attempt->completed = true;
     attempt->ended_ns = now;
     if (!attempt->written_off) {
@@ -443,7 +457,8 @@ uint32_t attempts_lose(struct attempts *attempts, const struct dispatcher *dispa
         struct attempt *attempt = attempts->slots[i];
         if (!is_active(attempt, dispatcher))
             continue;
-        if (suspects != NULL && attempt->tried == NULL && (suspect == 0 || suspect == attempt->token))
+        if (suspects != NULL && attempt->tried == NULL &&
+            (suspect == 0 ? attempt->detaching == NULL : suspect == attempt->token))
             suspects[count++] = attempt->execution;
         lose(attempts, attempt, message, now);
     }
@@ -597,6 +612,9 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
             attempt->result.outcome = lacks_outputs ? CHRONOS_OUTCOME_FAILED : result->outcome;
             attempt->result.message = NULL;
             attempt->result.attributes = NULL;
+            attempt->result.cause = NULL;
+            if (result->cause != NULL)
+                (void)snprintf(attempt->cause, sizeof attempt->cause, "%s", result->cause);
             attempt->outputs = outputs;
             copy_message(attempt->message, masked);
         }
@@ -652,6 +670,47 @@ int32_t attempts_defer(struct attempts *attempts, const struct dispatcher *dispa
         end_wait(attempts, attempt);
     unlock(attempts);
     return code;
+}
+
+/* Call it with the lock held. The loop reads the result after the lock is released. NULL: the run has ended. */
+static struct detach_news *post_news(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token)
+{
+    struct attempt *attempt = at(attempts, token);
+    if (!is_active(attempt, dispatcher) || attempt->written_off || attempt->detaching == NULL)
+        return NULL;
+    post(attempts, attempt);
+    return &attempt->detaching->news;
+}
+
+int32_t attempts_commit(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
+                        uint32_t version, struct bytes handle)
+{
+    lock(attempts);
+    struct detach_news *news = post_news(attempts, dispatcher, token);
+    if (news != NULL) {
+        news->handle = (struct run_handle){.version = version, .size = (uint32_t)handle.size};
+        memcpy(news->handle.data, handle.data, handle.size);
+        news->commits++;
+    }
+    unlock(attempts);
+    return news != NULL ? CHRONOS_OK : CHRONOS_NOTFOUND;
+}
+
+int32_t attempts_waits(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, const char *why)
+{
+    char masked[ERROR_TEXT_SIZE];
+    struct outlet outlet = find_outlet(attempts, dispatcher, token);
+    mask_message(outlet.masker, TRIGGER_MANUAL, why, masked);
+    outlet_deinit(&outlet);
+    const size_t size = utf8_cut(masked, strlen(masked), CHRONOS_WAITS_MAX);
+    lock(attempts);
+    struct detach_news *news = post_news(attempts, dispatcher, token);
+    if (news != NULL) {
+        memcpy(news->waits, masked, size);
+        news->waits[size] = '\0';
+    }
+    unlock(attempts);
+    return news != NULL ? CHRONOS_OK : CHRONOS_NOTFOUND;
 }
 
 bool attempts_note_kept(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,

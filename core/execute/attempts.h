@@ -14,6 +14,7 @@
 #include "base/heap.h"
 #include "base/map.h"
 #include "execute/capture.h"
+#include "execute/detaching.h"
 #include "execute/masker.h"
 #include "state/command.h"
 
@@ -58,12 +59,14 @@ struct attempt {
     bool outlives_lease;           /* it continues if the node loses its lease */
     uint32_t places;               /* see chronos_run */
     bool has_teams;                /* the cluster has any */
-    /* It survived a restart of this node (reattach.h). */
+    /* It survived a restart of this node (reattach.h). An attempt that attaches uses `found`, its version and time. */
     bool is_found;
     struct buffer found; /* data of the plugin, with its version */
     uint32_t found_version;
-    uint64_t found_session;   /* that the run had */
-    int64_t found_started_ms; /* 0: unknown */
+    uint64_t found_session;      /* that the run had */
+    int64_t found_started_ms;    /* 0: unknown */
+    struct detaching *detaching; /* NULL: it ends with this node */
+    const char *cluster_id;      /* borrowed; NULL: unknown */
 
     /* [loop] */
     enum attempt_phase phase;
@@ -107,6 +110,7 @@ struct attempt {
     uint64_t started_ns, ended_ns;
     struct chronos_result result; /* its `message` is the next field */
     char message[ERROR_TEXT_SIZE];
+    char cause[CHRONOS_CAUSE_MAX + 1];
     struct buffer outputs;   /* of a success: a list of values */
     struct capture *capture; /* NULL: no output yet */
 };
@@ -160,6 +164,8 @@ struct attempt_times attempts_times(struct attempts *attempts, const struct atte
 struct capture *attempts_capture(struct attempts *attempts, const struct attempt *attempt);
 /* The same after closing it, with the end that the masker has held back. */
 struct capture *attempts_close_capture(struct attempts *attempts, const struct attempt *attempt);
+struct detach_news attempts_detach_news(struct attempts *attempts,
+                                        const struct attempt *attempt); /* needs `detaching` */
 void attempts_stop_posting(struct attempts *attempts);
 
 /* [any] Wakes the loop without a change of an attempt. */
@@ -178,7 +184,7 @@ void attempts_call_given_back(struct attempts *attempts, struct attempt *attempt
 
 /* [any] The process of the executor has ended: completes its runs as lost. *ret_suspects gets the runs that may have
  * caused it: the one with the token `suspect`, or all if it is 0. Returns their number; without memory 0. Free the
- * list. Runs without a job do not count. */
+ * list. Runs without a job do not count, and runs that can be detached only as `suspect`. */
 uint32_t attempts_lose(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t suspect,
                        const char *message, struct id **ret_suspects);
 /* "" if the run is unknown. */
@@ -189,6 +195,10 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
                           const struct chronos_result *result);
 /* `waits` true: only during start(). False: the run starts now. */
 int32_t attempts_defer(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, bool waits);
+/* CHRONOS_DETACH; the host has checked the sizes. */
+int32_t attempts_commit(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
+                        uint32_t version, struct bytes handle);
+int32_t attempts_waits(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, const char *why);
 /* Notes that data of the run is kept. False: the run has completed. */
 bool attempts_note_kept(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
                         struct id *ret_execution, uint32_t *ret_number);

@@ -20,16 +20,20 @@
 /* The end of an isolated plugin has the deadline of the call, and some time to collect its processes. */
 enum { FREE_WAIT_MS = 5000, DESTROY_WAIT_MS = 8000, NS_PER_MS = 1000000 };
 
-struct discarded_run {
+struct found_run {
     uint32_t version;
     size_t size;
     char data[];
 };
 
-struct cancel_call {
+enum call_kind { CALL_DRAIN, CALL_CANCEL, CALL_DISCARD, CALL_COMMITTED, CALL_DETACH, CALL_RELEASE };
+static const char *const call_names[] = {"drain", "cancel", "discard", "committed", "detach", "release"};
+
+struct short_call {
+    enum call_kind kind;
     uint64_t token, grace_ms;
     int32_t reason;
-    struct discarded_run *discarded; /* instead of the other members; NULL: none */
+    struct found_run *found; /* instead of the token; NULL: none */
 };
 
 struct dispatcher {
@@ -37,12 +41,13 @@ struct dispatcher {
     struct plugin_instance *instance;
     int loop_fd; /* see plugin_instance_loop_fd */
     const struct chronos_executor_ops *ops;
+    const struct chronos_detach *detach; /* of a plugin in this process; NULL: none */
     pthread_t thread;
     struct wake wake;
     /* Protected by the mutex. */
     struct attempt *head, *tail; /* attempts to start */
     uint32_t queued;
-    struct cancel_call *cancels; /* handled before starts */
+    struct short_call *cancels; /* handled before starts */
     uint32_t cancel_first, cancel_count, cancel_capacity;
     bool drain_wanted, draining, stopping;
     bool is_abandoned, is_destroying, exited;
@@ -79,13 +84,31 @@ const struct chronos_reattach *dispatcher_reattach(const struct dispatcher *disp
     return component->get_extension(dispatcher->instance->self, CHRONOS_REATTACH);
 }
 
-static int32_t start_or_reattach(const struct dispatcher *dispatcher, const struct attempt *attempt,
-                                 const struct chronos_run *run, struct chronos_error *err)
+static const struct chronos_detach *detach_table(const struct dispatcher *dispatcher)
 {
+    return dispatcher->config.component->isolated != NULL ? plugin_instance_detach(dispatcher->instance)
+                                                          : dispatcher->detach;
+}
+
+bool dispatcher_detaches(const struct dispatcher *dispatcher)
+{
+    return detach_table(dispatcher) != NULL;
+}
+
+static bool attaches(const struct attempt *attempt)
+{
+    return attempt->detaching != NULL && attempt->detaching->attaches;
+}
+
+static int32_t start_or_find(const struct dispatcher *dispatcher, const struct attempt *attempt,
+                             const struct chronos_run *run, struct chronos_error *err)
+{
+    void *self = dispatcher->instance->self;
     const struct chronos_bytes data = {attempt->found.data, attempt->found.size};
-    return attempt->is_found ? dispatcher_reattach(dispatcher)
-                                   ->reattach(dispatcher->instance->self, run, attempt->found_version, &data, err)
-                             : dispatcher->ops->start(dispatcher->instance->self, run, err);
+    if (attaches(attempt))
+        return detach_table(dispatcher)->attach(self, run, attempt->found_version, &data, err);
+    return attempt->is_found ? dispatcher_reattach(dispatcher)->reattach(self, run, attempt->found_version, &data, err)
+                             : dispatcher->ops->start(self, run, err);
 }
 
 /* The process of an isolated plugin cannot end this one. */
@@ -93,18 +116,20 @@ static int32_t start_noted(const struct dispatcher *dispatcher, const struct att
                            const struct chronos_run *run, struct chronos_error *err)
 {
     if (dispatcher->config.component->isolated != NULL)
-        return dispatcher->ops->start(dispatcher->instance->self, run, err);
+        return start_or_find(dispatcher, attempt, run, err);
     const uint64_t token = attempt->token;
     struct plugin_call call = {.component = dispatcher->config.component,
-                               .function = attempt->is_found ? "reattach" : "start",
+                               .function = attaches(attempt)   ? "attach"
+                                           : attempt->is_found ? "reattach"
+                                                               : "start",
                                .job = attempt->job_name,
                                .execution = attempt->execution};
     if (call.component->isolated == NULL)
         crash_notes_begin(call.component, token, &attempt->execution);
     plugin_call_begin(&call);
-    int32_t code = start_or_reattach(dispatcher, attempt, run, err);
+    int32_t code = start_or_find(dispatcher, attempt, run, err);
     plugin_call_end(&call);
-    if (code != CHRONOS_OK)
+    if (code != CHRONOS_OK || attempt->detaching != NULL) /* a later crash only detaches such an attempt */
         crash_notes_end(token);
     return code;
 }
@@ -130,12 +155,27 @@ static void discard(const struct dispatcher *dispatcher, uint32_t version, struc
     plugin_call_end(&call);
 }
 
+static enum status check_detaching(const struct dispatcher *dispatcher, const struct attempt *attempt,
+                                   struct error *err)
+{
+    const char *id = dispatcher->config.component->id;
+    if (dispatcher_detaches(dispatcher) == (attempt->detaching != NULL))
+        return STATUS_OK;
+    return attempt->detaching != NULL
+               ? error_set(err, STATUS_INVALID, "this node's executor \"%s\" cannot attach", id)
+               : error_set(err, STATUS_INVALID, "the executor \"%s\" runs only jobs on nodes, at feature level 3", id);
+}
+
 static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
 {
     struct attempts *attempts = dispatcher->config.attempts;
     struct plugin_params params;
     struct run_message message;
     struct error err;
+    if (check_detaching(dispatcher, attempt, &err) != STATUS_OK) {
+        refuse(dispatcher, attempt, CHRONOS_RETRY_NO, err.message);
+        return;
+    }
     enum status status = run_message_init(&message, attempt, dispatcher->config.public_url, &err);
     if (status == STATUS_OK)
         status = run_progress_add(&message, attempt, &err);
@@ -174,12 +214,27 @@ static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
     run_message_deinit(&message);
 }
 
-static void call_cancel(struct dispatcher *dispatcher, const struct cancel_call *cancel)
+static void make_short_call(struct dispatcher *dispatcher, const struct short_call *wanted)
 {
-    struct plugin_call call = {.component = dispatcher->config.component, .function = "cancel", .job = ""};
-    (void)crash_notes_find(cancel->token, &call.execution); /* false: it has just ended */
+    void *self = dispatcher->instance->self;
+    const struct found_run *found = wanted->found;
+    struct plugin_call call = {
+        .component = dispatcher->config.component, .function = call_names[wanted->kind], .job = ""};
+    if (wanted->kind == CALL_DISCARD) {
+        discard(dispatcher, found->version, (struct bytes){found->data, found->size});
+        return;
+    }
+    if (wanted->token != 0)
+        (void)crash_notes_find(wanted->token, &call.execution); /* false: it has just ended */
     plugin_call_begin(&call);
-    dispatcher->ops->cancel(dispatcher->instance->self, cancel->token, cancel->reason, cancel->grace_ms);
+    if (wanted->kind == CALL_CANCEL)
+        dispatcher->ops->cancel(self, wanted->token, wanted->reason, wanted->grace_ms);
+    else if (wanted->kind == CALL_COMMITTED)
+        detach_table(dispatcher)->committed(self, wanted->token);
+    else if (wanted->kind == CALL_DETACH)
+        detach_table(dispatcher)->detach(self, wanted->token);
+    else
+        detach_table(dispatcher)->release(self, found->version, &(struct chronos_bytes){found->data, found->size});
     plugin_call_end(&call);
 }
 
@@ -248,7 +303,7 @@ static void call_back(struct dispatcher *dispatcher)
 /* Makes one call. */
 static void work(struct dispatcher *dispatcher)
 {
-    struct cancel_call cancel = {0};
+    struct short_call cancel = {0};
     struct attempt *attempt = NULL;
     if (dispatcher->cancel_count > 0) {
         cancel = dispatcher->cancels[dispatcher->cancel_first++];
@@ -261,10 +316,7 @@ static void work(struct dispatcher *dispatcher)
         unlink_attempt(dispatcher, attempt);
     }
     uint64_t drain_grace_ms = dispatcher->drain_grace_ms;
-    const char *call = attempt != NULL            ? "start"
-                       : cancel.discarded != NULL ? "discard"
-                       : cancel.token != 0        ? "cancel"
-                                                  : "drain";
+    const char *call = attempt == NULL ? call_names[cancel.kind] : attaches(attempt) ? "attach" : "start";
     char job[JOB_NAME_TEXT_SIZE] = "";
     if (attempt != NULL) /* it may be freed before the call returns */
         memcpy(job, attempt->job_name, sizeof job);
@@ -272,13 +324,11 @@ static void work(struct dispatcher *dispatcher)
     plugin_thread = CHRONOS_THREAD_EXECUTOR;
     if (attempt != NULL)
         call_start(dispatcher, attempt);
-    else if (cancel.discarded != NULL)
-        discard(dispatcher, cancel.discarded->version, (struct bytes){cancel.discarded->data, cancel.discarded->size});
-    else if (cancel.token != 0)
-        call_cancel(dispatcher, &cancel);
+    else if (cancel.kind != CALL_DRAIN)
+        make_short_call(dispatcher, &cancel);
     else
         call_drain(dispatcher, drain_grace_ms);
-    free(cancel.discarded);
+    free(cancel.found);
     call_ends(dispatcher, job, began);
     if (dispatcher->draining && !has_work(dispatcher))
         attempts_wake(dispatcher->config.attempts); /* the loop waits for this */
@@ -346,6 +396,18 @@ static void sink_defer(void *arg, uint64_t token, bool waits)
     if (attempts_defer(dispatcher->config.attempts, dispatcher, token, waits) == CHRONOS_MISUSE)
         LOG_WARN("plugin misbehaviour", LOG_STRING("executor", dispatcher->config.component->id),
                  LOG_STRING("reason", "defer() was called outside of start()"));
+}
+
+static int32_t sink_commit(void *arg, uint64_t token, uint32_t version, struct bytes handle)
+{
+    const struct dispatcher *dispatcher = arg;
+    return attempts_commit(dispatcher->config.attempts, dispatcher, token, version, handle);
+}
+
+static int32_t sink_waits(void *arg, uint64_t token, const char *why)
+{
+    const struct dispatcher *dispatcher = arg;
+    return attempts_waits(dispatcher->config.attempts, dispatcher, token, why);
 }
 
 static int32_t sink_keep(void *arg, uint64_t token, uint32_t version, const struct chronos_bytes *data)
@@ -428,6 +490,8 @@ enum status dispatcher_new(const struct dispatcher_config *config, struct dispat
         .arg = dispatcher,
         .keep = config->component->isolated == NULL && config->keep != NULL ? sink_keep : NULL,
         .defer = sink_defer,
+        .commit = sink_commit,
+        .waits = sink_waits,
         .ended = sink_ended,
         .resumed = sink_resumed,
         .mask = sink_mask,
@@ -437,6 +501,7 @@ enum status dispatcher_new(const struct dispatcher_config *config, struct dispat
                                              &sink, &dispatcher->instance, err);
     if (status == STATUS_OK) {
         dispatcher->loop_fd = plugin_instance_loop_fd(dispatcher->instance);
+        dispatcher->detach = plugin_instance_detach(dispatcher->instance);
         int failed = pthread_create(&dispatcher->thread, NULL, run, dispatcher);
         if (failed != 0)
             status =
@@ -494,6 +559,8 @@ bool dispatcher_free(struct dispatcher *dispatcher)
     (void)pthread_join(dispatcher->thread, NULL); /* cannot fail: the thread is joined only here */
     wake_deinit(&dispatcher->wake);
     free(dispatcher->end.suspects);
+    for (uint32_t i = 0; i < dispatcher->cancel_count; i++)
+        free(dispatcher->cancels[dispatcher->cancel_first + i].found);
     free(dispatcher->cancels);
     free(dispatcher);
     return true;
@@ -576,7 +643,7 @@ static bool reserve_cancel(struct dispatcher *dispatcher)
         return true;
     }
     uint32_t capacity = dispatcher->cancel_capacity == 0 ? 16 : dispatcher->cancel_capacity * 2;
-    struct cancel_call *cancels = reallocarray(dispatcher->cancels, capacity, sizeof *cancels);
+    struct short_call *cancels = reallocarray(dispatcher->cancels, capacity, sizeof *cancels);
     if (cancels == NULL)
         return false;
     dispatcher->cancels = cancels;
@@ -584,41 +651,59 @@ static bool reserve_cancel(struct dispatcher *dispatcher)
     return true;
 }
 
-void dispatcher_discard(struct dispatcher *dispatcher, uint32_t version, struct bytes data)
+/* Takes ownership of call->found. */
+static void queue_call(struct dispatcher *dispatcher, const struct short_call *call)
 {
-    struct discarded_run *discarded = calloc(1, sizeof *discarded + data.size);
     wake_lock(&dispatcher->wake);
-    bool fits = discarded != NULL && reserve_cancel(dispatcher);
+    bool fits = (call->token != 0 || call->found != NULL) && reserve_cancel(dispatcher);
     if (fits) {
-        *discarded = (struct discarded_run){.version = version, .size = data.size};
-        if (data.size > 0)
-            memcpy(discarded->data, data.data, data.size);
-        dispatcher->cancels[dispatcher->cancel_first + dispatcher->cancel_count++] =
-            (struct cancel_call){.discarded = discarded};
+        dispatcher->cancels[dispatcher->cancel_first + dispatcher->cancel_count++] = *call;
         wake_signal(&dispatcher->wake);
     }
     wake_unlock(&dispatcher->wake);
-    if (!fits) {
-        free(discarded);
-        LOG_ERROR("out of memory: cannot stop a run that survived the restart",
-                  LOG_STRING("executor", dispatcher->config.component->id));
-    }
+    if (fits)
+        return;
+    free(call->found);
+    LOG_ERROR("out of memory: a call into the executor is not made",
+              LOG_STRING("executor", dispatcher->config.component->id), LOG_STRING("function", call_names[call->kind]));
+}
+
+static void queue_with_data(struct dispatcher *dispatcher, enum call_kind kind, uint32_t version, struct bytes data)
+{
+    struct found_run *found = calloc(1, sizeof *found + data.size);
+    if (found != NULL)
+        *found = (struct found_run){.version = version, .size = data.size};
+    if (found != NULL && data.size > 0)
+        memcpy(found->data, data.data, data.size);
+    queue_call(dispatcher, &(struct short_call){.kind = kind, .found = found});
+}
+
+void dispatcher_discard(struct dispatcher *dispatcher, uint32_t version, struct bytes data)
+{
+    queue_with_data(dispatcher, CALL_DISCARD, version, data);
 }
 
 void dispatcher_cancel(struct dispatcher *dispatcher, uint64_t token, enum chronos_cancel_reason reason,
                        int64_t grace_ms)
 {
-    wake_lock(&dispatcher->wake);
-    bool fits = reserve_cancel(dispatcher);
-    if (fits) {
-        dispatcher->cancels[dispatcher->cancel_first + dispatcher->cancel_count++] =
-            (struct cancel_call){.token = token, .grace_ms = (uint64_t)grace_ms, .reason = (int32_t)reason};
-        wake_signal(&dispatcher->wake);
-    }
-    wake_unlock(&dispatcher->wake);
-    if (!fits)
-        LOG_ERROR("out of memory: a run cannot be cancelled; the node stops waiting for it later",
-                  LOG_STRING("executor", dispatcher->config.component->id));
+    queue_call(dispatcher,
+               &(struct short_call){
+                   .kind = CALL_CANCEL, .token = token, .grace_ms = (uint64_t)grace_ms, .reason = (int32_t)reason});
+}
+
+void dispatcher_committed(struct dispatcher *dispatcher, uint64_t token)
+{
+    queue_call(dispatcher, &(struct short_call){.kind = CALL_COMMITTED, .token = token});
+}
+
+void dispatcher_detach(struct dispatcher *dispatcher, uint64_t token)
+{
+    queue_call(dispatcher, &(struct short_call){.kind = CALL_DETACH, .token = token});
+}
+
+void dispatcher_release(struct dispatcher *dispatcher, const struct run_handle *handle)
+{
+    queue_with_data(dispatcher, CALL_RELEASE, handle->version, (struct bytes){handle->data, handle->size});
 }
 
 void dispatcher_drain(struct dispatcher *dispatcher, int64_t grace_ms)

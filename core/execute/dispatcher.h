@@ -33,6 +33,8 @@ bool dispatcher_free(struct dispatcher *dispatcher);
 const struct plugin_component *dispatcher_component(const struct dispatcher *dispatcher);
 const struct dispatcher_config *dispatcher_config(const struct dispatcher *dispatcher);
 const struct chronos_reattach *dispatcher_reattach(const struct dispatcher *dispatcher); /* NULL: it does not */
+/* The executor has CHRONOS_DETACH. Of an isolated one it is known once its process has worked. */
+bool dispatcher_detaches(const struct dispatcher *dispatcher);
 const struct plugin_instance *dispatcher_instance(const struct dispatcher *dispatcher);
 
 /* Loop thread. */
@@ -45,6 +47,10 @@ void dispatcher_cancel(struct dispatcher *dispatcher, uint64_t token, enum chron
                        int64_t grace_ms);
 /* Ends a run that survived a restart of this node (CHRONOS_REATTACH). Copies the data. */
 void dispatcher_discard(struct dispatcher *dispatcher, uint32_t version, struct bytes data);
+/* The calls of CHRONOS_DETACH, in order with the cancels. */
+void dispatcher_committed(struct dispatcher *dispatcher, uint64_t token);
+void dispatcher_detach(struct dispatcher *dispatcher, uint64_t token);
+void dispatcher_release(struct dispatcher *dispatcher, const struct run_handle *handle); /* copies it */
 void dispatcher_drain(struct dispatcher *dispatcher, int64_t grace_ms);
 
 struct dispatcher_look {

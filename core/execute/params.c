@@ -134,6 +134,7 @@ struct collecting {
     struct run_values values;
     const cJSON *config;
     struct text_set secrets;
+    uint32_t secret_count;
 };
 
 static void collect(void *arg, struct bytes secret)
@@ -149,8 +150,10 @@ static enum status resolve_collecting(void *arg, const char *kind, const char *n
     const size_t before = out->size;
     enum status status = inner.resolve(inner.arg, kind, name, out, err);
     if (status == STATUS_OK && out->size > before &&
-        (strcmp(kind, "var") != 0 || variables_is_secret(&c->variables, name)))
+        (strcmp(kind, "var") != 0 || variables_is_secret(&c->variables, name))) {
         plugin_secret_parts(c->config, out->data + before, collect, &c->secrets);
+        c->secret_count++;
+    }
     return status;
 }
 
@@ -182,8 +185,10 @@ static void wipe_texts(cJSON *value)
 static enum status resolve_all(const struct plugin_schema *schema, const struct attempt *attempt, struct collecting *c,
                                struct plugin_params *ret, struct error *err)
 {
-    const struct plugin_secret_resolver resolver = {
-        .resolve = resolve_collecting, .arg = c, .find_value = c->values.are_references_live ? find_value : NULL};
+    const struct plugin_secret_resolver resolver = {.resolve = resolve_collecting,
+                                                    .arg = c,
+                                                    .find_value = c->values.are_references_live ? find_value : NULL,
+                                                    .secret_count = &c->secret_count};
     cJSON *merged = NULL;
     if (attempt->overrides != NULL && overridden(attempt, &merged, err) != STATUS_OK)
         return err->code;
@@ -250,6 +255,13 @@ static void write_idempotency_key(struct run_environment *env, const struct atte
     }
 }
 
+static uint64_t time_left_ns(const struct attempt *attempt)
+{
+    const int64_t timeout_ms = attempt->job->timeout_ms;
+    const int64_t left_ms = timeout_ms - (attempt->detaching != NULL ? attempt->detaching->before_ms : 0);
+    return left_ms > 0 ? (uint64_t)left_ms * 1000000 : timeout_ms > 0;
+}
+
 void run_environment_fill(struct run_environment *ret, const struct attempt *attempt,
                           const struct plugin_params *params, const struct run_message *message, const char *node_id,
                           uint64_t output_limit, uint32_t sample_rate)
@@ -267,7 +279,7 @@ void run_environment_fill(struct run_environment *ret, const struct attempt *att
         .n_params = params->count,
         .run_token = attempt->token,
         .scheduled_unix_ns = attempt->scheduled_ms * 1000000,
-        .timeout_ns = (uint64_t)attempt->job->timeout_ms * 1000000,
+        .timeout_ns = time_left_ns(attempt),
         .job_version = attempt->job_version,
         .job_id = ret->job_id,
         .job_name = attempt->job_name,
@@ -284,5 +296,7 @@ void run_environment_fill(struct run_environment *ret, const struct attempt *att
         .inserted = params->inserted,
         .n_inserted = params->inserted_count,
         .group = attempt->call_group,
+        .holds_secret = params->holds_secret,
+        .cluster_id = attempt->cluster_id,
     };
 }

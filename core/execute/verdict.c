@@ -54,6 +54,13 @@ static bool skips_rest(const struct attempt *attempt)
            memchr(codes.data, result->exit_code, codes.size) != NULL;
 }
 
+/* The timeout had passed when this node attached, but the work had failed by itself, or is missing. */
+static bool has_ended_unwatched(const struct attempt *attempt)
+{
+    return attempt->detaching != NULL && attempt->detaching->before_ms >= attempt->timeout_ms &&
+           (attempt->report.outcome == RUN_FAILED || attempt->report.outcome == RUN_LOST);
+}
+
 /* Combines the executor's result with what it was asked to do. A success stays one, even if a cancel was in flight. */
 static void judge(struct attempt *attempt)
 {
@@ -67,6 +74,8 @@ static void judge(struct attempt *attempt)
     }
     if (report->outcome == RUN_SUCCESS)
         return;
+    if (attempt->cancel == REASON_TIMEOUT && has_ended_unwatched(attempt))
+        attempt->cancel = REASON_NONE;
     if (attempt->cancel == REASON_TIMEOUT) {
         char text[DURATION_TEXT_SIZE], error[ERROR_TEXT_SIZE + DURATION_TEXT_SIZE + 48];
         duration_format(attempt->timeout_ms, text);

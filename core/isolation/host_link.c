@@ -275,6 +275,44 @@ void host_link_defer(void *arg, uint64_t token, bool waits)
     wake_unlock(&link->wake);
 }
 
+static struct buffer begin_about(enum wire_kind kind, uint64_t token)
+{
+    struct buffer frame;
+    buffer_init(&frame, PLUGIN_FRAME_MAX);
+    wire_begin(&frame, kind);
+    put_u64(&frame, token);
+    return frame;
+}
+
+/* Releases the frame. */
+static int32_t send_about(struct host_link *link, uint64_t token, struct buffer *frame)
+{
+    if (!wire_end(frame))
+        abort(); /* as in start_writer */
+    wake_lock(&link->wake);
+    const bool is_open = find_run(link, token) != NULL;
+    if (is_open)
+        send_parts(link, &(struct iovec){frame->data, frame->size}, 1, NULL);
+    wake_unlock(&link->wake);
+    buffer_deinit(frame);
+    return is_open ? CHRONOS_OK : CHRONOS_NOTFOUND;
+}
+
+int32_t host_link_commit(void *arg, uint64_t token, uint32_t version, struct bytes handle)
+{
+    struct buffer frame = begin_about(WIRE_COMMIT, token);
+    put_u32(&frame, version);
+    put_blob(&frame, handle.data, handle.size);
+    return send_about(arg, token, &frame);
+}
+
+int32_t host_link_waits(void *arg, uint64_t token, const char *why)
+{
+    struct buffer frame = begin_about(WIRE_WAITS, token);
+    wire_put_text(&frame, why);
+    return send_about(arg, token, &frame);
+}
+
 /* Call it with the lock held, which it may release for some time. NULL: the run has ended. */
 static struct run *wait_for_room(struct host_link *link, uint64_t token)
 {

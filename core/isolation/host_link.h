@@ -44,6 +44,8 @@ uint32_t host_link_run_count(struct host_link *link);
 int32_t host_link_complete(void *arg, uint64_t token, const struct chronos_result *result);
 int32_t host_link_output(void *arg, uint64_t token, int32_t stream, const void *data, uint64_t size);
 void host_link_defer(void *arg, uint64_t token, bool waits);
+int32_t host_link_commit(void *arg, uint64_t token, uint32_t version, struct bytes handle);
+int32_t host_link_waits(void *arg, uint64_t token, const char *why);
 void host_link_name_job(void *arg, uint64_t token, char *out, size_t out_size);
 
 #endif

@@ -37,6 +37,7 @@ static struct {
     struct plugin_registry *registry;
     struct plugin_instance *instance;
     const struct chronos_review *review; /* NULL: the plugin has no such extension */
+    const struct chronos_detach *detach; /* the same */
     struct checker checker;
     int descriptors_said;
 } host;
@@ -52,7 +53,7 @@ static void answer(enum wire_kind kind, const struct wire_return *returned)
     wire_put_return(&frame, returned);
     if (!wire_end(&frame))
         abort(); /* out of memory: the node starts the process again */
-    if (kind == WIRE_START)
+    if (kind == WIRE_START || kind == WIRE_ATTACH)
         host_link_release(&host.link, &frame);
     else
         host_link_send(&host.link, &frame);
@@ -178,6 +179,8 @@ static void create(const struct reader *body)
     static const struct plugin_sink sink = {.complete = host_link_complete,
                                             .output = host_link_output,
                                             .defer = host_link_defer,
+                                            .commit = host_link_commit,
+                                            .waits = host_link_waits,
                                             .failed = on_failed,
                                             .arg = &host.link,
                                             .name_job = host_link_name_job};
@@ -194,7 +197,10 @@ static void create(const struct reader *body)
                                               &err);
     if (status == STATUS_OK && component->get_extension != NULL)
         host.review = component->get_extension(host.instance->self, CHRONOS_REVIEW);
-    answer_status(WIRE_CREATE, status, host.review != NULL ? 1 : 0, &err);
+    if (status == STATUS_OK)
+        host.detach = plugin_instance_detach(host.instance);
+    answer_status(WIRE_CREATE, status,
+                  (host.review != NULL ? WIRE_HAS_REVIEW : 0) | (host.detach != NULL ? WIRE_HAS_DETACH : 0), &err);
 }
 
 static void send_refusal(void *arg, const char *option, const char *sentence)
@@ -302,19 +308,31 @@ static void watch_descriptors(const char *job)
              LOG_INT("descriptors", lowest));
 }
 
-static void start(struct reader *body)
+static struct chronos_bytes take_handle(struct reader *body, uint32_t *ret_version)
 {
+    *ret_version = take_u32(body);
+    const struct bytes handle = take_blob(body);
+    return (struct chronos_bytes){handle.data, handle.size};
+}
+
+static void start(enum wire_kind kind, struct reader *body)
+{
+    uint32_t version = 0;
+    const struct chronos_bytes handle =
+        kind == WIRE_ATTACH ? take_handle(body, &version) : (struct chronos_bytes){NULL, 0};
     struct wire_run given;
     struct chronos_error err = {.struct_size = sizeof err};
     if (!wire_take_run(body, &given) || !host_link_add_run(&host.link, &given.run))
         abort(); /* as in check_job */
     host_link_hold(&host.link);
-    host_calls_begin(WIRE_START, given.run.run_token);
-    int32_t code = host.instance->component->ops.executor.start(host.instance->self, &given.run, &err);
+    host_calls_begin(kind, given.run.run_token);
+    int32_t code = kind == WIRE_ATTACH
+                       ? host.detach->attach(host.instance->self, &given.run, version, &handle, &err)
+                       : host.instance->component->ops.executor.start(host.instance->self, &given.run, &err);
     host_calls_end();
     if (code != CHRONOS_OK)
         host_link_drop_run(&host.link, given.run.run_token);
-    answer_code(WIRE_START, code, &err);
+    answer_code(kind, code, &err);
     watch_descriptors(given.run.job_name);
     wire_run_deinit(&given);
 }
@@ -329,6 +347,27 @@ static void cancel(struct reader *body)
     host.instance->component->ops.executor.cancel(host.instance->self, token, reason, grace_ms);
     host_calls_end();
     answer_code(WIRE_CANCEL, CHRONOS_OK, &nothing);
+}
+
+static void tell(enum wire_kind kind, struct reader *body)
+{
+    const uint64_t token = take_u64(body);
+    struct chronos_error nothing = {.struct_size = sizeof nothing};
+    host_calls_begin(kind, token);
+    (kind == WIRE_DETACH ? host.detach->detach : host.detach->committed)(host.instance->self, token);
+    host_calls_end();
+    answer_code(kind, CHRONOS_OK, &nothing);
+}
+
+static void release(struct reader *body)
+{
+    uint32_t version;
+    const struct chronos_bytes handle = take_handle(body, &version);
+    struct chronos_error nothing = {.struct_size = sizeof nothing};
+    host_calls_begin(WIRE_RELEASE, 0);
+    host.detach->release(host.instance->self, version, &handle);
+    host_calls_end();
+    answer_code(WIRE_RELEASE, CHRONOS_OK, &nothing);
 }
 
 static void drain(struct reader *body)
@@ -357,7 +396,7 @@ _Noreturn static void destroy(void)
 
 static void obey(struct wire_frame *frame)
 {
-    if (host.instance == NULL && frame->kind > WIRE_CREATE)
+    if ((host.instance == NULL && frame->kind > WIRE_CREATE) || (host.detach == NULL && frame->kind >= WIRE_ATTACH))
         abort(); /* the node makes no such call */
     switch (frame->kind) {
     case WIRE_DESCRIBE:
@@ -375,7 +414,15 @@ static void obey(struct wire_frame *frame)
     case WIRE_DESTROY:
         destroy();
     case WIRE_START:
-        start(&frame->body);
+    case WIRE_ATTACH:
+        start(frame->kind, &frame->body);
+        break;
+    case WIRE_COMMITTED:
+    case WIRE_DETACH:
+        tell(frame->kind, &frame->body);
+        break;
+    case WIRE_RELEASE:
+        release(&frame->body);
         break;
     case WIRE_CANCEL:
         cancel(&frame->body);

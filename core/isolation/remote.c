@@ -52,7 +52,7 @@ struct remote {
 
     struct wake wake; /* for all fields below */
     enum remote_state state;
-    bool has_tried, is_stopping, has_review;
+    bool has_tried, is_stopping, has_review, has_detach;
     struct call *calls[LANE_COUNT]; /* NULL: none is made */
     uint64_t runs_lane_returned_ns;
     /* Facts about the end of the process that arrive before it ends. */
@@ -178,16 +178,29 @@ static int32_t fill_error(const struct call *call, int32_t code, uint32_t flags,
 static void say_refused(const struct remote *remote, const struct call *call)
 {
     char text[ERROR_MESSAGE_SIZE + JOB_NAME_MAX + 64];
-    int size = snprintf(text, sizeof text, "start() refused the run of job %s: code %d%s%s", call->job, (int)call->code,
-                        call->message[0] != '\0' ? ", " : " without a reason", call->message);
+    int size =
+        snprintf(text, sizeof text, "%s() refused the run of job %s: code %d%s%s", wire_function(call->kind), call->job,
+                 (int)call->code, call->message[0] != '\0' ? ", " : " without a reason", call->message);
     remote->host->ops->log(remote->host, CHRONOS_LOG_WARN, text, (uint64_t)size);
 }
 
-int32_t remote_start(void *self, const struct chronos_run *run, struct chronos_error *err)
+static void put_handle(struct buffer *frame, uint32_t version, const struct chronos_bytes *handle)
+{
+    put_u32(frame, version);
+    put_blob(frame, handle->data, (size_t)handle->size);
+}
+
+/* `handle` NULL: start(). */
+static int32_t remote_attach(void *self, const struct chronos_run *run, uint32_t version,
+                             const struct chronos_bytes *handle, struct chronos_error *err)
 {
     struct remote *remote = self;
-    struct call call = {.kind = WIRE_START, .run_token = run->run_token, .job = run->job_name};
-    wire_put_run(enter_lane(remote, LANE_RUNS, WIRE_START), run);
+    struct call call = {
+        .kind = handle != NULL ? WIRE_ATTACH : WIRE_START, .run_token = run->run_token, .job = run->job_name};
+    struct buffer *frame = enter_lane(remote, LANE_RUNS, call.kind);
+    if (handle != NULL)
+        put_handle(frame, version, handle);
+    wire_put_run(frame, run);
     bool was_made = make_call(remote, &call, LANE_RUNS);
     leave_lane(remote, LANE_RUNS);
     if (!was_made)
@@ -196,6 +209,38 @@ int32_t remote_start(void *self, const struct chronos_run *run, struct chronos_e
         return CHRONOS_OK;
     say_refused(remote, &call);
     return fill_error(&call, call.code == CHRONOS_SHUTDOWN ? CHRONOS_INTERNAL : call.code, call.flags, err);
+}
+
+int32_t remote_start(void *self, const struct chronos_run *run, struct chronos_error *err)
+{
+    return remote_attach(self, run, 0, NULL, err);
+}
+
+static void tell(struct remote *remote, enum wire_kind kind, uint64_t run_token)
+{
+    struct call call = {.kind = kind, .run_token = run_token, .job = ""};
+    put_u64(enter_lane(remote, LANE_RUNS, kind), run_token);
+    (void)make_call(remote, &call, LANE_RUNS); /* without a process there is no run either */
+    leave_lane(remote, LANE_RUNS);
+}
+
+static void remote_committed(void *self, uint64_t run_token)
+{
+    tell(self, WIRE_COMMITTED, run_token);
+}
+
+static void remote_detach(void *self, uint64_t run_token)
+{
+    tell(self, WIRE_DETACH, run_token);
+}
+
+static void remote_release(void *self, uint32_t version, const struct chronos_bytes *handle)
+{
+    struct remote *remote = self;
+    struct call call = {.kind = WIRE_RELEASE, .job = ""};
+    put_handle(enter_lane(remote, LANE_RUNS, WIRE_RELEASE), version, handle);
+    (void)make_call(remote, &call, LANE_RUNS); /* the plugin cannot rely on this call */
+    leave_lane(remote, LANE_RUNS);
 }
 
 void remote_cancel(void *self, uint64_t run_token, int32_t reason, uint64_t grace_ms)
@@ -245,10 +290,17 @@ static int32_t remote_review(void *self, const struct chronos_run *run, struct c
 const void *remote_get_extension(void *self, const char *id)
 {
     static const struct chronos_review review = {.struct_size = sizeof review, .review = remote_review};
+    static const struct chronos_detach detach = {.struct_size = sizeof detach,
+                                                 .committed = remote_committed,
+                                                 .attach = remote_attach,
+                                                 .detach = remote_detach,
+                                                 .release = remote_release};
     struct remote *remote = self;
     wake_lock(&remote->wake);
-    bool has_review = remote->has_review && remote->state == REMOTE_WORKS;
+    bool has_review = remote->has_review && remote->state == REMOTE_WORKS, has_detach = remote->has_detach;
     wake_unlock(&remote->wake);
+    if (strcmp(id, CHRONOS_DETACH) == 0)
+        return has_detach ? &detach : NULL;
     return has_review && strcmp(id, CHRONOS_REVIEW) == 0 ? &review : NULL;
 }
 
@@ -312,6 +364,22 @@ static bool take_defer(struct remote *remote, struct reader *body)
     return true;
 }
 
+static bool take_detach_news(struct remote *remote, enum wire_kind kind, struct reader *body)
+{
+    const struct chronos_detach_host *table = remote->host->ops->get_extension(remote->host, CHRONOS_DETACH);
+    const uint64_t token = take_u64(body);
+    const char *why = kind == WIRE_WAITS ? wire_need_text(body) : NULL;
+    const uint32_t version = why == NULL ? take_u32(body) : 0;
+    const struct bytes handle = why == NULL ? take_blob(body) : (struct bytes){NULL, 0};
+    if (!reader_done(body) || table == NULL)
+        return false;
+    if (why != NULL) /* both fail if the node has given up the run */
+        (void)table->waits(remote->host, token, why);
+    else
+        (void)table->commit(remote->host, token, version, &(struct chronos_bytes){handle.data, handle.size});
+    return true;
+}
+
 /* Masks the secrets of the plugin's runs. */
 static void write_log(const struct remote *remote, enum log_level level, struct log_field *fields)
 {
@@ -366,6 +434,9 @@ static bool take_frame(void *arg, struct wire_frame *frame)
         return take_output(remote, &frame->body);
     case WIRE_DEFER:
         return take_defer(remote, &frame->body);
+    case WIRE_COMMIT:
+    case WIRE_WAITS:
+        return take_detach_news(remote, frame->kind, &frame->body);
     case WIRE_LOG:
         return take_log(remote, &frame->body);
     case WIRE_FAILED:
@@ -559,7 +630,8 @@ static bool create(struct remote *remote, const struct host_watcher *watcher, st
     if (!call->is_over)
         return false;
     wake_lock(&remote->wake);
-    remote->has_review = (call->flags & 1) != 0;
+    remote->has_review = (call->flags & WIRE_HAS_REVIEW) != 0;
+    remote->has_detach |= (call->flags & WIRE_HAS_DETACH) != 0; /* the node may still have calls for it */
     if (call->code != STATUS_OK) { /* it counts as in progress, so that the report names it */
         remote->calls[LANE_RUNS] = call;
         remote->has_failed = true;

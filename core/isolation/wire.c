@@ -16,8 +16,10 @@ enum {
 const char *wire_function(enum wire_kind kind)
 {
     static const char *const names[WIRE_REQUESTS_END] = {
-        [WIRE_CHECK] = "check",   [WIRE_CREATE] = "create", [WIRE_DESTROY] = "destroy",   [WIRE_START] = "start",
-        [WIRE_CANCEL] = "cancel", [WIRE_DRAIN] = "drain",   [WIRE_VALIDATE] = "validate", [WIRE_REVIEW] = "review"};
+        [WIRE_CHECK] = "check",         [WIRE_CREATE] = "create", [WIRE_DESTROY] = "destroy",
+        [WIRE_START] = "start",         [WIRE_CANCEL] = "cancel", [WIRE_DRAIN] = "drain",
+        [WIRE_VALIDATE] = "validate",   [WIRE_REVIEW] = "review", [WIRE_ATTACH] = "attach",
+        [WIRE_COMMITTED] = "committed", [WIRE_DETACH] = "detach", [WIRE_RELEASE] = "release"};
     return kind < WIRE_REQUESTS_END ? names[kind] : NULL;
 }
 

@@ -30,6 +30,10 @@ enum wire_kind {
     WIRE_VALIDATE,  /* wire_run */
     WIRE_REVIEW,    /* wire_run */
     WIRE_LOG_LEVEL, /* u8; without an answer */
+    WIRE_ATTACH,    /* u32 version, blob handle, wire_run */
+    WIRE_COMMITTED, /* u64 token */
+    WIRE_DETACH,    /* u64 token */
+    WIRE_RELEASE,   /* u32 version, blob handle */
     WIRE_REQUESTS_END,
     /* From the process. */
     WIRE_RETURNED = 64, /* u8 kind of the request, then wire_return */
@@ -40,9 +44,12 @@ enum wire_kind {
     WIRE_LOG,           /* a line for the log */
     WIRE_FAILED,        /* wire_return: the plugin has called fail() */
     WIRE_DEFER,         /* u64 token, bool: it waits, or has begun */
+    WIRE_COMMIT,        /* u64 token, u32 version, blob handle */
+    WIRE_WAITS,         /* u64 token, text */
     WIRE_EVENTS_END,
 };
-const char *wire_function(enum wire_kind kind); /* "start"; NULL: the request calls no function of the plugin */
+enum { WIRE_HAS_REVIEW = 1, WIRE_HAS_DETACH = 2 }; /* flags of the return of WIRE_CREATE */
+const char *wire_function(enum wire_kind kind);    /* "start"; NULL: the request calls no function of the plugin */
 
 /* --- frames --- */
 

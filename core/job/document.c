@@ -594,6 +594,18 @@ static void warn_of_spread(struct parsing *p)
                          "is longer than the time between two due times, so runs will overlap");
 }
 
+/* Only the cluster can hold the handle of an attempt. */
+static void check_detaching(struct parsing *p)
+{
+    const struct plugin_component *executor = p->job->executor;
+    if (executor == NULL || p->defaults->runner == NULL || !runner_detaches(p->defaults->runner, executor->id))
+        return;
+    if (job_has_hosts(p->input))
+        field_refuse(&p->fields, "executor", "\"%s\" does not run on hosts; remove placement.hosts", executor->id);
+    else if (p->defaults->feature_level < 3)
+        field_refuse(&p->fields, "executor", JOB_NEEDS_LEVEL_3);
+}
+
 static void parse(struct parsing *p)
 {
     int64_t after_last_day_ms = 0;
@@ -620,6 +632,7 @@ static void parse(struct parsing *p)
     tags_read(&p->fields, &p->out);
     if (!is_elsewhere)
         read_placement(p);
+    check_detaching(p);
     hosts_read_rollout(&p->fields, p->job, &p->out);
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     autonomous_read(&p->fields, p->stored, p->schedule, p->job, &p->out);

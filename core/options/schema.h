@@ -63,6 +63,7 @@ struct plugin_params {
     void *memory;                  /* owns every string */
     struct chronos_span *inserted; /* parameters and outputs in the items */
     uint32_t inserted_count;
+    const uint8_t *holds_secret; /* one for each item, in `memory`; NULL: none does, or the resolver does not count */
 };
 struct value_reference;
 /* `resolve` replaces secret references when the job runs: it appends the secret to `out`. NULL: texts stay as written,
@@ -73,6 +74,7 @@ struct plugin_secret_resolver {
     /* The value of a parameter or output (base/value_reference.h), or NULL. NULL: such references are plain text.
      * Otherwise secrets in content that is JSON get its escapes, too. */
     const char *(*find_value)(void *arg, const struct value_reference *reference, bool *ret_is_json);
+    const uint32_t *secret_count; /* of the secrets that `resolve` has given so far; NULL: it does not count */
 };
 /* Reads secrets from environment variables and files (regular files of at most 64 KiB, without one trailing newline).
  * Blocks. */

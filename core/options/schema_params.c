@@ -16,18 +16,24 @@ enum { USUAL_SIZE = 1000 };
 struct draft {
     size_t name, key, value, value_size;
     int32_t type;
-    bool has_key;
+    bool has_key, holds_secret;
 };
 
 struct builder {
     const struct plugin_schema *schema;
     const cJSON *config;
     const struct plugin_secret_resolver *resolver;
-    struct buffer text;   /* names, keys and values, each with its NUL */
-    struct buffer drafts; /* elements are struct draft */
-    struct buffer spans;  /* elements are struct chronos_span */
+    struct buffer text;     /* names, keys and values, each with its NUL */
+    struct buffer drafts;   /* elements are struct draft */
+    struct buffer spans;    /* elements are struct chronos_span */
+    bool is_content_secret; /* the caller has put secrets into content that is JSON */
     struct error *err;
 };
+
+static uint32_t secret_count(const struct builder *b)
+{
+    return b->resolver && b->resolver->secret_count ? *b->resolver->secret_count : 0;
+}
 
 static size_t add_text(struct builder *b, const char *text)
 {
@@ -139,9 +145,12 @@ static enum status add_param(struct builder *b, const struct schema_option *opti
     if (key)
         draft.key = add_text(b, key);
     draft.value = b->text.size;
+    const uint32_t secrets_before = secret_count(b);
     enum status status = write_value(b, option, value);
     if (status != STATUS_OK)
         return status;
+    draft.holds_secret = secret_count(b) > secrets_before || (option->flags & CHRONOS_OPTION_SECRET) ||
+                         (b->is_content_secret && (option->flags & CHRONOS_OPTION_CONTENT));
     draft.value_size = b->text.size - draft.value;
     buffer_append_char(&b->text, '\0');
     buffer_append(&b->drafts, &draft, sizeof draft);
@@ -205,10 +214,26 @@ static enum status add_all(struct builder *b, const struct plugin_schema *schema
     return STATUS_OK;
 }
 
+/* Appends one byte for each parameter to the text. False: none holds a secret, or nobody asks. */
+static bool add_secret_marks(struct builder *b, size_t count)
+{
+    bool has_any = false;
+    for (size_t i = 0; b->resolver && b->resolver->secret_count && i < count; i++) {
+        const char mark = b->drafts.data[i * sizeof(struct draft) + offsetof(struct draft, holds_secret)];
+        buffer_append_char(&b->text, mark);
+        has_any |= mark != 0;
+    }
+    return has_any;
+}
+
 /* Replaces offsets by pointers when the text is complete. */
 static enum status finish(struct builder *b, struct plugin_params *ret)
 {
     size_t count = b->drafts.size / sizeof(struct draft);
+    const size_t marks_at = b->text.size;
+    const bool has_secrets = add_secret_marks(b, count);
+    if (b->text.failed)
+        return error_set(b->err, b->text.failed, "the parameters are too large");
     struct chronos_param *items = count ? calloc(count, sizeof *items) : NULL;
     if (count && !items)
         return error_set(b->err, STATUS_NO_MEMORY, "out of memory");
@@ -222,6 +247,7 @@ static enum status finish(struct builder *b, struct plugin_params *ret)
                                           .value = {.data = memory + draft.value, .size = draft.value_size}};
     }
     *ret = (struct plugin_params){.items = items, .count = (uint32_t)count, .memory = memory};
+    ret->holds_secret = has_secrets ? (const uint8_t *)memory + marks_at : NULL;
     ret->inserted_count = (uint32_t)(b->spans.size / sizeof(struct chronos_span));
     ret->inserted = ret->inserted_count > 0 ? (void *)buffer_steal(&b->spans, NULL) : NULL;
     return STATUS_OK;
@@ -254,6 +280,7 @@ enum status plugin_schema_params_checked(const struct plugin_schema *schema, enu
                                          struct plugin_params *ret, struct error *err)
 {
     struct builder b = {.schema = schema, .config = config, .resolver = resolver, .err = err};
+    b.is_content_secret = secret_count(&b) > 0;
     buffer_init(&b.spans, PLUGIN_PARAMS_BYTES_MAX);
     buffer_init(&b.text, PLUGIN_PARAMS_BYTES_MAX);
     buffer_init(&b.drafts, PLUGIN_PARAMS_BYTES_MAX);

@@ -174,6 +174,12 @@ static void check_attributes(struct chronos_result *result)
     }
 }
 
+static bool is_cause(const char *text)
+{
+    const size_t size = strnlen(text, CHRONOS_CAUSE_MAX + 1);
+    return size <= CHRONOS_CAUSE_MAX && strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789_") == size;
+}
+
 /* Copies the result into a struct of the host's size and limits every field to its range. An invalid result becomes
  * LOST, because the run has ended with an unknown result. `message` holds the text that the copy points to. */
 static struct chronos_result checked_result(struct plugin_host_data *data, uint64_t run_token,
@@ -202,6 +208,10 @@ static struct chronos_result checked_result(struct plugin_host_data *data, uint6
     if (result.retry_after_ms < 0) {
         run_misbehaviour(data, run_token, "complete() was called with a negative retry_after_ms; it is ignored");
         result.retry_after_ms = 0;
+    }
+    if (result.cause && !is_cause(result.cause)) {
+        run_misbehaviour(data, run_token, "complete() was called with an invalid cause; it is ignored");
+        result.cause = NULL;
     }
     if (data->component->abi_minor == 0) /* they were reserved, and hosts did not read them */
         result.attributes = NULL;
@@ -427,6 +437,30 @@ static void host_begin(const struct chronos_host *host, uint64_t run_token)
 static const struct chronos_defer defer_table = {
     .struct_size = sizeof defer_table, .defer = host_defer, .begin = host_begin};
 
+static int32_t host_commit(const struct chronos_host *host, uint64_t run_token, uint32_t version,
+                           const struct chronos_bytes *handle)
+{
+    struct plugin_host_data *data = host->data;
+    if (!handle || !handle->data || handle->size == 0 || handle->size > CHRONOS_HANDLE_MAX) {
+        run_misbehaviour(data, run_token, "commit() was called with an empty or too large handle");
+        return CHRONOS_INVALID;
+    }
+    return data->sink.commit(data->sink.arg, run_token, version, (struct bytes){handle->data, (size_t)handle->size});
+}
+
+/* The sink cuts the text, after it has masked secrets. */
+static int32_t host_waits(const struct chronos_host *host, uint64_t run_token, const char *why)
+{
+    const struct plugin_host_data *data = host->data;
+    char text[RUN_ERROR_MAX + 1] = "";
+    if (why)
+        (void)plugin_text_clean(text, sizeof text, why, strnlen(why, sizeof text));
+    return data->sink.waits(data->sink.arg, run_token, text);
+}
+
+static const struct chronos_detach_host detach_table = {
+    .struct_size = sizeof detach_table, .commit = host_commit, .waits = host_waits};
+
 /* NULL for every unknown id. */
 static const void *host_get_extension(const struct chronos_host *host, const char *id)
 {
@@ -435,6 +469,8 @@ static const void *host_get_extension(const struct chronos_host *host, const cha
         return NULL;
     if (strcmp(id, CHRONOS_DEFER) == 0)
         return data->sink.defer ? &defer_table : NULL;
+    if (strcmp(id, CHRONOS_DETACH) == 0)
+        return data->sink.commit ? &detach_table : NULL;
     if (strcmp(id, CHRONOS_REATTACH) == 0)
         return data->sink.keep ? &reattach_table : NULL;
     if (strcmp(id, CHRONOS_SECRETS) == 0)

@@ -381,3 +381,13 @@ struct plugin_host_view plugin_host_view(const struct chronos_host *host)
                                      .params = &data->params,
                                      .sink = &data->sink};
 }
+
+const struct chronos_detach *plugin_instance_detach(const struct plugin_instance *instance)
+{
+    const struct plugin_component *component = instance->component;
+    const struct chronos_detach *table =
+        component->get_extension ? component->get_extension(instance->self, CHRONOS_DETACH) : NULL;
+    const bool is_complete = table && CHRONOS_HAS(table, struct chronos_detach, release) && table->committed &&
+                             table->attach && table->detach && table->release;
+    return is_complete ? table : NULL;
+}

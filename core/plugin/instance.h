@@ -34,6 +34,9 @@ struct plugin_sink {
     int32_t (*mask)(void *arg, uint64_t run_token, int32_t stream, const struct bytes *data, struct buffer *out);
     /* Masks the secrets of the active runs in a text for the log. NULL: there are none. */
     void (*clean)(void *arg, char *text, size_t capacity);
+    /* CHRONOS_DETACH, with checked arguments; `why` "": it runs. NULL: the plugin does not get that extension. */
+    int32_t (*commit)(void *arg, uint64_t run_token, uint32_t version, struct bytes handle);
+    int32_t (*waits)(void *arg, uint64_t run_token, const char *why);
 };
 
 struct plugin_instance {
@@ -66,6 +69,9 @@ must_use enum status plugin_instance_check_resolved(const struct plugin_componen
 void plugin_instance_free(struct plugin_instance *instance); /* calls destroy; [setup]; accepts NULL */
 /* Bytes that the plugin has allocated with the host's alloc. [any] */
 uint64_t plugin_instance_memory(const struct plugin_instance *instance);
+
+/* The plugin's table for CHRONOS_DETACH; NULL: it has none, or an incomplete one. [any] */
+const struct chronos_detach *plugin_instance_detach(const struct plugin_instance *instance);
 
 /* For executors that use CHRONOS_LOOP: readable when callbacks are due. -1: this one does not. */
 int plugin_instance_loop_fd(const struct plugin_instance *instance);

@@ -37,6 +37,7 @@ static void base_report(const struct runner *runner, struct attempt *attempt, en
         .kind = kind,
         .outcome = RUN_FAILED,
         .exit_code = -1,
+        .attachment = attempt->detaching != NULL ? attempt->detaching->number : 0,
     };
 }
 
@@ -104,11 +105,20 @@ static void keep_output(struct runner *runner, struct attempt *attempt)
 
 static void count_start(struct runner *runner, const struct attempt *attempt, int64_t started_ms)
 {
+    if (attempt->detaching != NULL && attempt->detaching->number > 0)
+        return;
     runner->started++;
     if (attempt->trigger != TRIGGER_SCHEDULE || attempt->number != 1)
         return;
     int64_t late = started_ms > attempt->scheduled_ms ? started_ms - attempt->scheduled_ms : 0;
     histogram_add(&runner->start_late, (uint64_t)late * 1000);
+}
+
+static void send_cancel(struct runner *runner, const struct attempt *attempt)
+{
+    dispatcher_cancel(attempt->dispatcher, attempt->token, verdict_cancel_reason(attempt->cancel),
+                      grace_of(runner, attempt->cancel));
+    instances_watch(runner);
 }
 
 /* --- start --- */
@@ -123,9 +133,13 @@ void attempt_started(struct runner *runner, struct attempt *attempt)
         attempt_move(attempt, ATTEMPT_RUNNING);
         base_report(runner, attempt, REPORT_STARTED);
         attempt->report.started_ms = times.started_ms;
-        start_report_later(runner, attempt);
+        if (attempt->detaching == NULL)
+            start_report_later(runner, attempt);
+        else if (attempt->cancel != REASON_NONE)
+            send_cancel(runner, attempt);
         /* Rounded up, so that it is never too early. */
         int64_t started_at_ms = (int64_t)(times.started_ns / NS_PER_MS) + 1;
+        started_at_ms -= attempt->detaching != NULL ? attempt->detaching->before_ms : 0;
         if (attempt->cancel == REASON_NONE && attempt->timeout_ms > 0)
             deadline_set(runner, attempt, started_at_ms + attempt->timeout_ms, false);
     }
@@ -133,13 +147,33 @@ void attempt_started(struct runner *runner, struct attempt *attempt)
 
 /* --- end --- */
 
+static void add_executor_facts(const struct runner *runner, struct attempt *attempt)
+{
+    if ((attempt->cause[0] == '\0' && attempt->result.flags == 0) ||
+        cluster_feature_level(runner->cluster) < DETACH_LEVEL)
+        return;
+    attempt->report.cause = (struct bytes){attempt->cause, strlen(attempt->cause)};
+    attempt->report.is_output_lost = (attempt->result.flags & CHRONOS_RESULT_OUTPUT_LOST) != 0;
+}
+
+void attempt_report_detached(struct runner *runner, struct attempt *attempt, enum reason reason, const char *error)
+{
+    base_report(runner, attempt, REPORT_DETACHED);
+    attempt->report.reason = reason;
+    verdict_set_error(attempt, error);
+    queue_finished(runner, attempt);
+}
+
 void attempt_completed(struct runner *runner, struct attempt *attempt)
 {
+    if (attempt->detaching != NULL && detach_if_unwatched(runner, attempt))
+        return;
     struct attempt_times times = attempts_times(&runner->attempts, attempt);
     if (attempt->in_dispatcher && times.called && attempt->phase == ATTEMPT_QUEUED && !attempt->is_found)
         count_start(runner, attempt, times.started_ms); /* the run ended before start() returned */
     base_report(runner, attempt, REPORT_FINISHED);
     verdict_of_result(attempt, &times);
+    add_executor_facts(runner, attempt);
     keep_output(runner, attempt);
     runner->finished++;
     queue_finished(runner, attempt);
@@ -149,6 +183,10 @@ void attempt_never_ran(struct runner *runner, struct attempt *attempt, enum run_
                        const char *error)
 {
     leave_dispatcher(runner, attempt);
+    if (attempt->detaching != NULL && attempt->detaching->attaches) {
+        attempt_report_detached(runner, attempt, REASON_EXECUTOR_FAILED, error);
+        return;
+    }
     base_report(runner, attempt, REPORT_FINISHED);
     attempt->report.outcome = outcome;
     attempt->report.reason = reason;
@@ -167,7 +205,8 @@ void attempt_drop(struct runner *runner, struct attempt *attempt)
 void attempt_release(struct runner *runner, struct attempt *attempt, enum reason reason)
 {
     leave_dispatcher(runner, attempt);
-    base_report(runner, attempt, REPORT_RELEASED);
+    const bool is_takeover = attempt->detaching != NULL && attempt->detaching->number > 0;
+    base_report(runner, attempt, is_takeover ? REPORT_DETACHED : REPORT_RELEASED);
     attempt->report.reason = reason;
     verdict_set_error(attempt, "");
     queue_finished(runner, attempt);
@@ -197,8 +236,28 @@ int64_t grace_of(const struct runner *runner, enum reason reason)
     return reason == REASON_NODE_LOSS && half > 0 && half < grace ? half : grace;
 }
 
+/* Only its executor knows when the work has ended, so there is no last deadline. */
+static void cancel_detaching(struct runner *runner, struct attempt *attempt, enum reason reason)
+{
+    if (reason == REASON_SHUTDOWN || reason == REASON_NODE_LOSS)
+        attempt_detach(runner, attempt, reason);
+    if (attempt->phase > ATTEMPT_RUNNING || attempt->cancel != REASON_NONE || reason == REASON_SHUTDOWN ||
+        reason == REASON_NODE_LOSS)
+        return;
+    attempt->cancel = reason;
+    deadline_clear(runner, attempt);
+    if (attempt->detaching->number == 0 && dispatcher_take_back(attempt->dispatcher, attempt))
+        attempt_never_ran(runner, attempt, RUN_CANCELLED, reason, "");
+    else if (attempt->phase == ATTEMPT_RUNNING) /* otherwise attempt_started sends it */
+        send_cancel(runner, attempt);
+}
+
 void attempt_cancel(struct runner *runner, struct attempt *attempt, enum reason reason)
 {
+    if (attempt->detaching != NULL) {
+        cancel_detaching(runner, attempt, reason);
+        return;
+    }
     if (attempt->phase > ATTEMPT_RUNNING || attempt->cancel != REASON_NONE)
         return; /* the first reason and its deadline stay */
     attempt->cancel = reason;
@@ -206,9 +265,19 @@ void attempt_cancel(struct runner *runner, struct attempt *attempt, enum reason 
         attempt_never_ran(runner, attempt, RUN_CANCELLED, reason, "");
         return;
     }
-    dispatcher_cancel(attempt->dispatcher, attempt->token, verdict_cancel_reason(reason), grace_of(runner, reason));
-    instances_watch(runner);
+    send_cancel(runner, attempt);
     deadline_set(runner, attempt, runner_now_ms(runner) + grace_of(runner, reason) + runner->write_off_ms, true);
+}
+
+static void disown_detaching(struct runner *runner, struct attempt *attempt)
+{
+    if (dispatcher_take_back(attempt->dispatcher, attempt))
+        leave_dispatcher(runner, attempt);
+    else if (attempts_write_off(&runner->attempts, attempt))
+        dispatcher_detach(attempt->dispatcher, attempt->token);
+    instances_watch(runner);
+    leave_active(runner, attempt);
+    detach_forget(runner, attempt);
 }
 
 void attempt_disown(struct runner *runner, struct attempt *attempt)
@@ -217,6 +286,10 @@ void attempt_disown(struct runner *runner, struct attempt *attempt)
         return; /* the end is already reported, and the result will arrive */
     if (attempt->tried != NULL) {
         attempt_cancel(runner, attempt, REASON_NODE_LOSS);
+        return;
+    }
+    if (attempt->detaching != NULL) {
+        disown_detaching(runner, attempt);
         return;
     }
     bool goes_on = attempt->outlives_lease && attempt->cancel == REASON_NONE;

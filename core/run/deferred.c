@@ -38,7 +38,8 @@ static void begin(struct runner *runner, struct attempt *attempt, const struct a
 
 void deferred_follow(struct runner *runner, struct attempt *attempt, const struct attempt_times *times)
 {
-    if (attempt->phase != ATTEMPT_RUNNING || times->completed || times->waits == attempt->is_deferred)
+    if (attempt->phase != ATTEMPT_RUNNING || attempt->detaching != NULL || times->completed ||
+        times->waits == attempt->is_deferred)
         return;
     attempt->is_deferred = times->waits;
     if (times->waits)

@@ -125,7 +125,7 @@ void drain_step(struct runner *runner)
     if (runner->stage == RUNNER_DRAINING && runner->drain.withdrawn == NULL && runner->active == 0 &&
         dispatchers_idle(runner))
         begin_reporting(runner);
-    if (runner->stage == RUNNER_REPORTING && has_reported(runner)) {
+    if (runner->stage == RUNNER_REPORTING && has_reported(runner) && dispatchers_idle(runner)) {
         runner->stage = RUNNER_FLUSHING;
         (void)uv_timer_stop(&runner->handles->drain); /* cannot fail */
         if (!reports_idle(runner)) {
@@ -185,6 +185,7 @@ void runner_drain(struct runner *runner, int64_t timeout_ms, void (*withdrawn)(v
     if (!runner->has_lease)
         starts_walk(runner); /* gives back the runs that waited for a lease */
     instances_release_queues(runner, REASON_SHUTDOWN);
+    detach_all(runner, REASON_SHUTDOWN);
     deferred_recall_reported(runner);
     for (uint32_t i = 0; i < runner->instance_count; i++)
         dispatcher_drain(runner->instances[i].dispatcher, timeout_ms);

@@ -46,6 +46,15 @@ bool runner_offers(const struct runner *runner, const char *executor)
     return instance != NULL && is_offered(instance);
 }
 
+/* As node_row.detaching. */
+static uint32_t detaching_of(const struct runner *runner, const struct node_row *node)
+{
+    uint32_t bits = 0;
+    for (uint32_t i = 0; i < node->executor_count; i++)
+        bits |= (uint32_t)runner_detaches(runner, node->executors[i]) << i;
+    return bits;
+}
+
 void runner_node(const struct runner *runner, struct node_row *ret)
 {
     struct node_row node = {.session = runner->session};
@@ -95,6 +104,9 @@ void announce(struct runner *runner)
         return;
     }
     runner_node(runner, &node);
+    const uint32_t detaching = detaching_of(runner, &node);
+    node.detaching = cluster_feature_level(runner->cluster) >= DETACH_LEVEL ? detaching : 0;
+    runner->is_detaching_untold = node.detaching != detaching;
     buffer_clear(command);
     node_up_encode(&node, command);
     reattach_name(runner, command);
@@ -181,7 +193,8 @@ void on_watch(uv_timer_t *timer)
         look_at(runner, &runner->instances[i], &look);
         idle &= look.idle;
     }
-    if (idle)
+    detach_tell_held(runner);
+    if (idle && !runner->has_held_waits)
         (void)uv_timer_stop(timer); /* cannot fail */
     reports_flush(runner);
     drain_step(runner);
@@ -209,7 +222,11 @@ static void fail_attempts(struct runner *runner, const struct instance *instance
 {
     for (uint32_t i = 0; i < runner->attempts.capacity; i++) {
         struct attempt *attempt = runner->attempts.slots[i];
-        if (attempt != NULL && attempt->dispatcher == instance->dispatcher && attempt->phase <= ATTEMPT_RUNNING)
+        if (attempt == NULL || attempt->dispatcher != instance->dispatcher || attempt->phase > ATTEMPT_RUNNING)
+            continue;
+        if (attempt->detaching != NULL)
+            attempt_detach(runner, attempt, REASON_EXECUTOR_FAILED);
+        else
             (void)attempt_write_off(runner, attempt, RUN_LOST, REASON_EXECUTOR_FAILED,
                                     message); /* false: the attempt has just ended */
     }

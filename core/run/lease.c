@@ -37,7 +37,7 @@ static void each_attempt(struct runner *runner, void (*end)(struct runner *runne
 
 static void cancel(struct runner *runner, struct attempt *attempt)
 {
-    if (!attempt->outlives_lease)
+    if (!attempt->outlives_lease || attempt->detaching != NULL)
         attempt_cancel(runner, attempt, REASON_NODE_LOSS);
     else if (dispatcher_take_back(attempt->dispatcher, attempt)) /* without a lease nothing starts */
         attempt_never_ran(runner, attempt, RUN_CANCELLED, REASON_NODE_LOSS, "");

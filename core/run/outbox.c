@@ -18,6 +18,8 @@ static void add(struct runner *runner, struct attempt *attempt)
     struct reports *reports = &runner->reports;
     if (attempt->phase != ATTEMPT_FINISHED || attempt->is_outboxed)
         return;
+    if (attempt->detaching != NULL && attempt->detaching->stored.size > 0)
+        return; /* the node that attaches gets the result again, and then releases the work */
     buffer_clear(&reports->command);
     buffer_clear(&reports->row);
     report_encode(&attempt->report, 1, &reports->command);

@@ -94,7 +94,10 @@ static void settle(struct runner *runner, struct attempt *attempt)
         struct local_key key = local_key(&attempt->execution, attempt->number);
         buffer_append(&runner->reports.outbox_keys, key.bytes, sizeof key.bytes);
     }
-    attempts_forget(&runner->attempts, attempt);
+    if (attempt->detaching != NULL)
+        detach_forget(runner, attempt);
+    else
+        attempts_forget(&runner->attempts, attempt);
 }
 
 static void answered(struct runner *runner, const struct report_batch *batch, enum status status)
@@ -108,6 +111,8 @@ static void answered(struct runner *runner, const struct report_batch *batch, en
                     attempt); /* attempt and session identify the report, so a repetition is harmless */
         else if (attempt->phase == ATTEMPT_FINISHED)
             settle(runner, attempt);
+        else if (attempt->detaching != NULL)
+            detach_reported(runner, attempt);
     }
     if (status != STATUS_OK)
         outbox_keep_all(runner);
@@ -136,7 +141,7 @@ static void on_reported(void *arg, uint64_t number, const struct outcome *outcom
 static size_t bytes_of(const struct run_report *report)
 {
     return REPORT_FIXED_BYTES + report->error.size + report->output_head.size + report->output_tail.size +
-           report->outputs.size;
+           report->outputs.size + report->handle.size + report->cause.size;
 }
 
 /* Collects the first reports of the queue that fit into one command; they stay in the queue until the cluster has
@@ -270,7 +275,8 @@ void report_release_unknown(struct runner *runner, const struct open_run *run)
     struct run_report report = {.execution = run->execution,
                                 .attempt = run->attempt,
                                 .session = run->session,
-                                .kind = REPORT_RELEASED,
+                                .kind = detach_is_takeover(run) ? REPORT_DETACHED : REPORT_RELEASED,
+                                .attachment = (uint32_t)run->extras.attachment.number,
                                 .reason = REASON_CAPACITY,
                                 .outcome = RUN_FAILED,
                                 .exit_code = -1};

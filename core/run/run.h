@@ -156,6 +156,8 @@ must_use enum status runner_validate(const struct runner *runner, const char *ex
  * read. Blocks for small files; one call at a time, on a pool as runner_validate. */
 must_use enum status runner_review(const struct runner *runner, const char *executor, const cJSON *config,
                                    const char *job_name, struct error *err);
+/* The plugin has CHRONOS_DETACH. False for an unknown executor. */
+bool runner_detaches(const struct runner *runner, const char *executor);
 /* The plugin has CHRONOS_QUICK_VALIDATE. False for an unknown executor. */
 bool runner_validates_quickly(const struct runner *runner, const char *executor);
 

@@ -5,6 +5,7 @@
 #include "execute/attempts.h"
 #include "execute/dispatcher.h"
 #include "execute/verdict.h"
+#include "run/detach.h"
 #include "run/host_outputs.h"
 #include "run/job_cache.h"
 #include "run/local_writer.h"
@@ -87,6 +88,7 @@ enum runner_stage { RUNNER_OPEN, RUNNER_DRAINING, RUNNER_REPORTING, RUNNER_FLUSH
 struct runner {
     struct runner_config config; /* the lists of executors are NULL */
     char node_id[NODE_TEXT_SIZE];
+    char cluster_id[2 * sizeof(struct id) + 1]; /* "" until the first run starts */
     uint64_t session;
     struct cluster *cluster;
     struct runner_handles *handles;
@@ -110,6 +112,8 @@ struct runner {
     struct reattaching reattaching;
     /* announced_is_withdrawal: the NODE_UP in flight has capacity 0. */
     bool announce_wanted, announce_in_flight, announced_is_withdrawal;
+    bool is_detaching_untold;   /* the feature level was too low to announce which executors detach */
+    bool has_held_waits;        /* see detach_tell_held */
     uint64_t announced_session; /* the newest session whose NODE_UP is applied; 0: none */
     int64_t lease_until_ms;     /* monotonic; INT64_MAX: without end */
     bool has_lease;
@@ -144,8 +148,9 @@ uint64_t runner_draw_session(void);
 /* starts.c: carries out the applied state. */
 void starts_apply(struct runner *runner, const struct state_changes *changes);
 
-void starts_walk(struct runner *runner); /* checks all runs in the applied state */
-void starts_reload(void *arg);           /* a snapshot has replaced the state */
+void starts_follow(struct runner *runner, const struct open_run *run); /* as in the applied state */
+void starts_walk(struct runner *runner);                               /* checks all runs in the applied state */
+void starts_reload(void *arg);                                         /* a snapshot has replaced the state */
 
 /* lease.c */
 void lease_granted(void *arg, int64_t until_ms);
@@ -161,6 +166,8 @@ void attempt_never_ran(struct runner *runner, struct attempt *attempt, enum run_
                        const char *error);
 /* Gives the attempt back; it must not be in a queue any more. */
 void attempt_release(struct runner *runner, struct attempt *attempt, enum reason reason);
+/* The executor does not watch the attempt any more; `error` may be attempt->message. */
+void attempt_report_detached(struct runner *runner, struct attempt *attempt, enum reason reason, const char *error);
 /* Forgets an attempt that no executor has, without a report. Frees it. */
 void attempt_drop(struct runner *runner, struct attempt *attempt);
 /* Stops waiting for the executor. False: the attempt has just ended by itself. */

@@ -31,6 +31,8 @@ static void take_news(struct runner *runner, struct attempt *attempt)
     else if (has_returned)
         attempt_started(runner, attempt);
     deferred_follow(runner, attempt, &times);
+    if (attempt->detaching != NULL && !times.completed)
+        detach_follow(runner, attempt);
     const enum reason given_back = times.completed ? deferred_given_back_for(attempt, &times) : REASON_NONE;
     if (given_back != REASON_NONE)
         attempt_release(runner, attempt, given_back);
@@ -66,6 +68,7 @@ static void on_changes(void *arg, const struct state_changes *changes, struct st
     if (runner->stage >= RUNNER_FLUSHING)
         return;
     starts_apply(runner, changes);
+    detach_follow_state(runner, changes);
     if (runner->reports.refused)
         attempts_wake(&runner->attempts); /* the cluster works again: send the reports */
 }
@@ -338,6 +341,12 @@ void runner_stats_get(const struct runner *runner, struct runner_stats *ret)
     stats.queued += deferred_count(runner);
     stats.active = runner->active - stats.queued;
     *ret = stats;
+}
+
+bool runner_detaches(const struct runner *runner, const char *executor)
+{
+    const struct instance *instance = instance_find(runner, executor);
+    return instance != NULL && dispatcher_detaches(instance->dispatcher);
 }
 
 bool runner_validates_quickly(const struct runner *runner, const char *executor)

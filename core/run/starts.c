@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/encoding.h"
 #include "base/logging.h"
 #include "run/run_internal.h"
 #include "run/values.h"
@@ -20,6 +21,17 @@ static void cannot_start(struct runner *runner, struct attempt *attempt, const c
 {
     LOG_WARN("run cannot be started", LOG_STRING("job", attempt->job_name), LOG_STRING("reason", why));
     attempt_never_ran(runner, attempt, RUN_FAILED, REASON_NONE, why);
+}
+
+/* Dispatchers read it, so it is written once. */
+static const char *cluster_id_of(struct runner *runner)
+{
+    struct cluster_status cluster;
+    if (runner->cluster_id[0] == '\0') {
+        cluster_status_get(runner->cluster, &cluster);
+        hex_format(cluster.id.bytes, sizeof cluster.id.bytes, runner->cluster_id);
+    }
+    return runner->cluster_id;
 }
 
 static void start(struct runner *runner, struct attempt *attempt, const struct open_run *run)
@@ -56,6 +68,12 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
         attempt_release(runner, attempt, REASON_EXECUTOR_FAILED);
         return;
     }
+    if (dispatcher_detaches(instance->dispatcher) && cluster_feature_level(runner->cluster) >= DETACH_LEVEL &&
+        !detach_prepare(runner, attempt, run)) {
+        attempt_release(runner, attempt, REASON_CAPACITY);
+        return;
+    }
+    attempt->cluster_id = cluster_id_of(runner);
     attempt_set_places(runner, attempt);
     attempt->in_dispatcher = true;
     if (!dispatcher_start(instance->dispatcher, attempt))
@@ -74,7 +92,13 @@ static void begin(struct runner *runner, const struct open_run *run)
         return;
     }
     runner->active++;
-    if (run->cancel != REASON_NONE)
+    if (detach_is_takeover(run) && !detach_prepare(runner, attempt, run)) {
+        attempt_drop(runner, attempt);
+        report_release_unknown(runner, run);
+        return;
+    }
+    attempt->cancel = detach_is_takeover(run) ? run->cancel : REASON_NONE;
+    if (run->cancel != REASON_NONE && !detach_is_takeover(run))
         attempt_never_ran(runner, attempt, RUN_CANCELLED, run->cancel, "");
     else if (runner->stage != RUNNER_OPEN)
         attempt_release(runner, attempt, REASON_SHUTDOWN);
@@ -95,6 +119,37 @@ static void disown_others(struct runner *runner, const struct id *execution, con
     }
 }
 
+/* The same session can get an attempt again that it has detached. */
+static bool is_outdated(const struct attempt *attempt, const struct open_run *run)
+{
+    return attempt != NULL && attempt->detaching != NULL &&
+           (attempt->detaching->number != run->extras.attachment.number || attempt->detaching->session != run->session);
+}
+
+static bool is_to_begin(const struct open_run *run)
+{
+    return (run->phase == PHASE_ASSIGNED && !open_run_is_deferred(run)) ||
+           (detach_is_takeover(run) && run->extras.attachment.handle.size > 0);
+}
+
+void starts_follow(struct runner *runner, const struct open_run *run)
+{
+    const bool ours = is_ours(runner, run);
+    struct attempt *attempt =
+        ours ? attempts_find(&runner->attempts, &run->execution, run->attempt) : reattach_find(runner, run);
+    if (is_outdated(attempt, run) && attempt->phase <= ATTEMPT_RUNNING)
+        attempt = NULL;
+    disown_others(runner, &run->execution, attempt);
+    if (attempt != NULL && run->cancel != REASON_NONE)
+        attempt_cancel(runner, attempt, run->cancel);
+    else if (attempt != NULL && run->phase == PHASE_ASSIGNED && reason_is_recall(run->reason))
+        deferred_recall(runner, attempt, run->reason);
+    else if (ours && attempt == NULL && is_to_begin(run) && (runner->has_lease || runner->stage != RUNNER_OPEN))
+        begin(runner, run); /* giving it back needs no lease */
+    if (attempt != NULL && attempt->detaching != NULL)
+        detach_row_changed(runner, attempt, run);
+}
+
 static void open_changed(struct runner *runner, const struct state_change *change)
 {
     struct open_run run;
@@ -103,17 +158,7 @@ static void open_changed(struct runner *runner, const struct state_change *chang
         LOG_ERROR("a changed run cannot be read", LOG_ERROR_FIELD(&err));
         return;
     }
-    bool ours = is_ours(runner, &run);
-    struct attempt *attempt =
-        ours ? attempts_find(&runner->attempts, &run.execution, run.attempt) : reattach_find(runner, &run);
-    disown_others(runner, &run.execution, attempt);
-    if (attempt != NULL && run.cancel != REASON_NONE)
-        attempt_cancel(runner, attempt, run.cancel);
-    else if (attempt != NULL && run.phase == PHASE_ASSIGNED && reason_is_recall(run.reason))
-        deferred_recall(runner, attempt, run.reason);
-    else if (ours && attempt == NULL && run.phase == PHASE_ASSIGNED && !open_run_is_deferred(&run) &&
-             (runner->has_lease || runner->stage != RUNNER_OPEN))
-        begin(runner, &run); /* giving it back needs no lease */
+    starts_follow(runner, &run);
 }
 
 /* --- the whole state --- */
@@ -178,6 +223,7 @@ void starts_reload(void *arg)
         reattach_node(runner, &node);
     state_view_end(&view);
     starts_walk(runner);
+    detach_follow_state(runner, NULL);
 }
 
 static void node_changed(struct runner *runner, struct bytes row)

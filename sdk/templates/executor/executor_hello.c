@@ -57,7 +57,7 @@ static void *run_main(void *arg)
 {
     const struct run *run = (const struct run *)arg;
     const struct chronos_host_ops *host = run->host->ops;
-    struct chronos_result result = {sizeof(result), CHRONOS_OUTCOME_SUCCESS, -1, 0, 0, 0, 0, NULL, NULL, 0};
+    struct chronos_result result = {sizeof(result), CHRONOS_OUTCOME_SUCCESS, -1, 0, 0, 0, 0, NULL, NULL, 0, NULL, 0};
     struct pollfd cancel = {run->cancel_fd, POLLIN, 0};
     /* The actual work. Pass output on at once: people follow it. */
     host->output(run->host, run->token, CHRONOS_STREAM_STDOUT, run->text, strlen(run->text));

@@ -4,9 +4,8 @@
  *     start() -> commit() -> committed() -> the work runs -> complete() -> release()
  *                            detach() on this node, or its death; attach() on the next one
  *
- * The host never abandons a cancelled attempt of such an executor: it ends when the plugin completes it. The reasons
- * SHUTDOWN and LEASE of cancel() come only for an attempt whose handle is not committed. destroy() must leave the work
- * running. */
+ * The host never abandons a cancelled attempt of such an executor: it ends when the plugin completes it. Instead of
+ * cancel() with SHUTDOWN or LEASE it calls detach(). destroy() must leave the work running. */
 #ifndef CHRONOS_EXT_DETACH_H
 #define CHRONOS_EXT_DETACH_H
 
@@ -43,18 +42,18 @@ struct chronos_detach {
     uint32_t struct_size;
     uint32_t reserved0; /* zero */
     /* [executor] The handle is committed. Before the first such call, do nothing that cannot be repeated: the host
-     * starts an attempt without a handle again. If the attempt is no longer this node's, detach() or cancel() comes
-     * instead. */
+     * starts an attempt without a handle again, with the same number, even if it only cancels it then. If the attempt
+     * is no longer this node's, detach() or cancel() comes instead. */
     void (*committed)(void *self, uint64_t run_token);
     /* [executor] Instead of start(), on the node that takes over, which can be the same one. `run` has the same attempt
      * number and config, and a new run_token; timeout_ns is what is left, at least 1. The handle is committed, but the
      * previous node may have died before committed(): finish what it has left undone. Pass all output again from its
-     * beginning. cancel() can follow at once. OK: call complete() once; missing work is the outcome LOST. An error
-     * with RETRYABLE: the host tries again later. Another error: the attempt is lost. */
+     * beginning. cancel() can follow at once. OK: call complete() once; missing work is the outcome LOST. An error:
+     * the run shows it, and this or another node tries again later. */
     int32_t (*attach)(void *self, const struct chronos_run *run, uint32_t version, const struct chronos_bytes *handle,
                       struct chronos_error *err);
     /* [executor] Stop watching, and leave the work as it is, also after cancel(). Then call complete() soon, with any
-     * result: the host ignores it. It can come at any time after commit(), also before committed(). */
+     * result: the host ignores it. It can come at any time, also before commit(). */
     void (*detach)(void *self, uint64_t run_token);
     /* [executor] The result of the attempt is committed: remove what is left of the work. May be repeated. It does not
      * come if the node dies at that moment, or if the handle was never committed. */
