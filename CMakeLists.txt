@@ -22,8 +22,10 @@ if(NOT modules)
 endif()
 if("${CHRONOS_PLUGINS}" STREQUAL "storage_lmdb;storage_sqlite;executor_shell;executor_http")
   unset(CHRONOS_PLUGINS CACHE) # a build folder of 0.1.0; the daemon loads executor_smtp, too
+elseif("${CHRONOS_PLUGINS}" STREQUAL "storage_lmdb;storage_sqlite;executor_shell;executor_http;executor_smtp;executor_sql;executor_mqtt;executor_container")
+  unset(CHRONOS_PLUGINS CACHE) # the default of an older build folder
 endif()
-set(CHRONOS_PLUGINS storage_lmdb storage_sqlite executor_shell executor_http executor_smtp executor_sql executor_mqtt executor_container CACHE STRING "Folders of plugins/ to build")
+set(CHRONOS_PLUGINS storage_lmdb storage_sqlite executor_shell executor_http executor_smtp executor_sql executor_mqtt executor_container executor_kubernetes CACHE STRING "Folders of plugins/ to build")
 foreach(module ${modules})
   add_subdirectory(core/${module})
 endforeach()

@@ -1,0 +1,43 @@
+#include "text.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <openssl/crypto.h>
+
+char *text_new(const char *format, ...)
+{
+    va_list arguments;
+    char *text;
+
+    va_start(arguments, format);
+    int size = vasprintf(&text, format, arguments);
+    va_end(arguments);
+    return size < 0 ? NULL : text;
+}
+
+void text_wipe(char *text)
+{
+    if (text != NULL) {
+        OPENSSL_cleanse(text, strlen(text));
+        free(text);
+    }
+}
+
+bool text_why(char why[CLIENT_WHY_SIZE], const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    int size = vsnprintf(why, CLIENT_WHY_SIZE, format, arguments);
+    va_end(arguments);
+    for (size_t end = strlen(why); size >= CLIENT_WHY_SIZE && end > 0 && (unsigned char)why[end - 1] >= 0x80; end--) {
+        why[end - 1] = '\0';
+    }
+    for (char *c = why; *c != '\0'; c++) {
+        *c = (unsigned char)*c < ' ' ? ' ' : *c;
+    }
+    return false;
+}
