@@ -53,6 +53,8 @@ chronos_fuzz_target(fuzz_container CORPUS container USES chronos_sdk PkgConfig::
 target_sources(fuzz_container PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_container/login.c
   ${PROJECT_SOURCE_DIR}/plugins/executor_container/pull_stream.c)
 target_include_directories(fuzz_container PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
+chronos_fuzz_target(fuzz_kubernetes_client CORPUS kubernetes_client USES kubernetes_client)
+target_include_directories(fuzz_kubernetes_client PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
 chronos_fuzz_target(fuzz_shell_text CORPUS shell_text USES chronos_base chronos_sdk)
 target_sources(fuzz_shell_text PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_shell/command_text.c)
 target_include_directories(fuzz_shell_text PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_shell)

@@ -42,6 +42,9 @@ target_include_directories(test_executor_container_frames PRIVATE ${container})
 chronos_unit_test(executor_container_pulls SOURCES test_container_pulls.c ${container}/login.c ${container}/pull_stream.c
   USES chronos_sdk PkgConfig::CJSON PkgConfig::CRYPTO)
 target_include_directories(test_executor_container_pulls PRIVATE ${container})
+if(TARGET kubernetes_client)
+  add_subdirectory(kubernetes_client)
+endif()
 chronos_unit_test(executor_mqtt_tls SOURCES test_mqtt_tls.c ${PROJECT_SOURCE_DIR}/plugins/executor_mqtt/tls.c
   USES PkgConfig::SSL PkgConfig::CRYPTO Threads::Threads)
 target_include_directories(test_executor_mqtt_tls PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_mqtt)
