@@ -1,5 +1,5 @@
-/* Crontabs, timers, manifests and jobs of dkron from any source: nothing crashes, and the resulting file can be read. The first
- * byte selects the reader. */
+/* Crontabs, timers, manifests and jobs of dkron from any source: nothing crashes, and the resulting file can be read.
+ * The first byte selects the reader. */
 #include "base/error.h"
 #include "check.h"
 #include "ctl/manifest/manifest.h"
@@ -35,7 +35,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     else if (data[0] == '#' && text.text.size > 0)
         migrate_systemd_text(&migration, text.text.data, &(struct systemd_options){.timezone = "UTC", .user = "root"});
     else if ((data[0] & 1) != 0)
-        migrate_kubernetes(&migration, &text, "UTC");
+        migrate_kubernetes(
+            &migration, &text,
+            &(struct kube_options){.timezone = "UTC", .form = size % 2 ? KUBE_FORM_AUTO : KUBE_FORM_POD});
     else
         migrate_crontab(
             &migration, &text,

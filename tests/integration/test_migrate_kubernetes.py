@@ -3,11 +3,13 @@
 import json
 import os
 import random
+import re
 import subprocess
 import unittest
+from pathlib import Path
 
 import cron_jobs
-from ctl import CtlCase, REFUSED
+from ctl import CtlCase, REFUSED, USAGE
 
 SEED = int(os.environ.get("CHRONOS_TEST_SEED", "1"))
 SCALE = int(os.environ.get("CHRONOS_TEST_SEEDS", "20"))
@@ -18,7 +20,7 @@ PROBE = '#!/bin/sh\ncat /proc/$$/cmdline >"$1.argv"; cat /proc/$$/environ >"$1.e
 class Migrated(CtlCase):
     def apply(self, manifests, code=0):
         """Returns the jobs of the node by name, and the warnings."""
-        jobs, said = self.ctl("migrate", "kubernetes", "-", stdin=cron_jobs.documents(manifests), code=code)
+        jobs, said = self.ctl("migrate", "kubernetes", "--form", "command", "-", stdin=cron_jobs.documents(manifests), code=code)
         self.out("job", "apply", "-f", "-", stdin=jobs.replace("/etc/chronos/secrets/default/db/", f"{self.node.work}/"))
         return {job["name"]: job for job in self.node.get("/api/v1/jobs?limit=1000").json["jobs"]}, said
 
@@ -74,6 +76,33 @@ class Migrated(CtlCase):
         self.assertEqual({name: job["enabled"] for name, job in jobs.items()}, enabled)
         self.assertEqual(json.dumps(jobs["arguments-0"]).count('"x"'), 4095)
         self.assertEqual(len(jobs["variables-0"]["tags"]), 64)
+
+    def test_the_kubelet_gets_the_old_texts_from_a_template(self):
+        chance = random.Random(SEED)
+        containers = [cron_jobs.container(chance, ["run", "${param:A}${output:a.b}"]) for _ in range(10 * SCALE)]
+        manifests = cron_jobs.documents(cron_jobs.cron_job(f"j{i}", main) for i, main in enumerate(containers))
+        jobs = json.loads(self.out("migrate", "kubernetes", "--form", "pod", "-o", "json", "-", stdin=manifests))["jobs"]
+        self.assertNotRegex(json.dumps(jobs), r"(?<!\$)\$\{(env|var|file|param|output):")
+        enabled = [(job, main) for job, main in zip(jobs, containers, strict=True) if job.get("enabled", True)]
+        self.assertGreater(len(enabled), len(jobs) * 0.7)
+        for job, main in enabled:
+            self.assertEqual(cron_jobs.started(job["config"]["pod_template"]["spec"]["containers"][0]), cron_jobs.started(main), SEED)
+
+    def test_rights(self):
+        manifests = cron_jobs.documents(cron_jobs.cron_job(name, {"image": "tools"}) for name in "ab")
+        page = (Path(__file__).parents[2] / "docs/reference/kubernetes.md").read_text()
+        rights = self.out("migrate", "kubernetes", "--rights", "chronos/node", "-", stdin=manifests)
+        self.assertEqual(rights.count(re.search(r"^rules:\n(  .*\n)+", page, re.M)[0] + "---"), 1, rights)
+        self.assertIn("the namespace of Chronos", self.err("migrate", "kubernetes", "--rights", "default/node", "-", stdin=manifests, code=REFUSED))
+        for flag, value in ("--rights", "node"), ("--rights", "a/B"), ("--namespace", "a.b"), ("--form", "x"), ("--start-at", "soon"):
+            self.assertIn(flag, self.err("migrate", "kubernetes", flag, value, "-", stdin=manifests, code=USAGE))
+
+    def test_a_template_that_is_too_large(self):
+        manifests = cron_jobs.documents([cron_jobs.cron_job("a", {"image": "tools", "args": ["x" * 262_144]})])
+        self.assertIn("larger than a job can be", self.err("migrate", "kubernetes", "-", stdin=manifests, code=REFUSED))
+
+    def test_suspend_without_kubectl(self):
+        self.assertIn("must be in PATH", self.err("migrate", "suspend", environment={"PATH": str(self.node.work)}, code=REFUSED))
 
 
 if __name__ == "__main__":

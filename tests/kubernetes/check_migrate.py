@@ -43,7 +43,7 @@ def free_port():
 
 def migrated(text):
     """The jobs, and the warnings without their lines."""
-    done = subprocess.run([CTL, "migrate", "kubernetes", "-o", "json", "-"], input=text, capture_output=True, encoding="utf-8")
+    done = subprocess.run([CTL, "migrate", "kubernetes", "--form", "command", "-o", "json", "-"], input=text, capture_output=True, encoding="utf-8")
     return json.loads(done.stdout)["jobs"] if done.stdout else [], re.sub(r"input:\d+", "", done.stderr)
 
 
@@ -91,6 +91,7 @@ class ApiServer(unittest.TestCase):
             (status, answer), (jobs, said) = self.create(text, path), migrated(text)
             if status == 201:
                 del answer["metadata"]["managedFields"]  # as kubectl does
+                del answer["metadata"]["uid"]  # it becomes a tag
                 self.assertEqual(migrated(json.dumps(answer)), (jobs, said))
             elif status == 400 and "namespace" not in answer["message"]:
                 self.assertEqual([job for job in jobs if job.get("enabled", True)], [], answer["message"])

@@ -118,7 +118,7 @@ static void replace_command(cJSON *job)
     (void)cJSON_AddStringToObject(job, "command", MIGRATE_NO_COMMAND);
 }
 
-static bool is_too_large(const cJSON *job)
+bool migration_is_too_large(const cJSON *job)
 {
     const struct json_weight weight = json_weight_of(job);
     struct buffer text;
@@ -135,7 +135,7 @@ static void fit_size(cJSON *job, struct buffer *remarks)
 {
     static const char *const parts[] = {"stdin", "env", "argv", "command"};
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
-        if (member(job, parts[i]) == NULL || !is_too_large(job))
+        if (member(job, parts[i]) == NULL || !migration_is_too_large(job))
             continue;
         buffer_appendf(remarks, MIGRATE_DISABLED "%s is left out, as a job has at most %d KiB", parts[i],
                        JOB_DOCUMENT_MAX / 1024);

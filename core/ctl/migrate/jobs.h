@@ -92,6 +92,8 @@ void migration_warn_lines(struct migration *migration, struct migrated_job *job,
 /* The last step for each job: removes, with a warning, the tags, variables, folder or command that a node would refuse,
  * and disables the job if that changes its command. */
 void migration_fit(struct migration *migration, struct migrated_job *job, unsigned line);
+/* True if a node would refuse the job for its size. */
+bool migration_is_too_large(const cJSON *job);
 /* Puts the user's comments and the old line above the job. */
 void migration_quote(struct migration *migration, struct migrated_job *job, const struct buffer *comments,
                      const char *line);

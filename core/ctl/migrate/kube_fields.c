@@ -8,11 +8,12 @@
 
 #define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* Annotations that kubectl and Helm write for themselves. */
+/* Annotations that kubectl, Helm and `migrate suspend` write for themselves. */
 static bool is_of_tool(const char *name)
 {
     return strcmp(name, "kubectl.kubernetes.io/last-applied-configuration") == 0 ||
-           strncmp(name, "meta.helm.sh/", 13) == 0 || strncmp(name, "checksum/", 9) == 0;
+           strcmp(name, KUBE_SUSPENDED_FOR) == 0 || strncmp(name, "meta.helm.sh/", 13) == 0 ||
+           strncmp(name, "checksum/", 9) == 0;
 }
 
 static void sort_metadata(const cJSON *metadata)
@@ -27,11 +28,11 @@ static void sort_metadata(const cJSON *metadata)
         source_mark(one, is_of_tool(one->string) ? SOURCE_TAKEN : SOURCE_LEFT_OUT);
 }
 
-/* Its labels serve only to select Jobs and pods. */
-static void sort_template(const cJSON *template)
+/* Its labels select Jobs and pods, so they matter only to a job that still has some. */
+static void sort_template(const cJSON *template, enum source_mark labels)
 {
     const cJSON *metadata = source_object(template, "metadata");
-    source_mark_members(metadata, NAMES("labels"), SOURCE_TAKEN);
+    source_mark_members(metadata, NAMES("labels"), labels);
     sort_metadata(metadata);
 }
 
@@ -99,18 +100,20 @@ static void sort_cron_job(const struct kube_parts *parts)
     source_default(parts->spec, "failedJobsHistoryLimit", "1");
     source_mark_members(parts->spec, NAMES("successfulJobsHistoryLimit", "failedJobsHistoryLimit"), SOURCE_LEFT_OUT);
     sort_metadata(parts->metadata);
-    sort_template(parts->job_template);
-    sort_template(parts->pod_template);
 }
 
-void kube_fields_report(const struct kube_parts *parts, struct buffer *remarks)
+void kube_fields_report(const struct kube_parts *parts, bool keeps_pod, struct buffer *remarks)
 {
     sort_cron_job(parts);
+    sort_template(parts->job_template, keeps_pod ? SOURCE_LEFT_OUT : SOURCE_TAKEN);
     sort_job(parts->job);
-    sort_pod(parts->pod);
-    sort_container(parts->container);
-    source_report(parts->container, " of the container", remarks);
-    source_report(parts->pod, " of the pod", remarks);
+    if (!keeps_pod) {
+        sort_template(parts->pod_template, SOURCE_TAKEN);
+        sort_pod(parts->pod);
+        sort_container(parts->container);
+        source_report(parts->container, " of the container", remarks);
+        source_report(parts->pod, " of the pod", remarks);
+    }
     source_report(parts->job, " of the Job", remarks);
     source_report(parts->manifest, "", remarks);
 }

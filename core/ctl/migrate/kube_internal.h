@@ -8,6 +8,14 @@
 #include "ctl/manifest/object_index.h"
 #include "ctl/migrate/jobs.h"
 
+/* Tags of a job: NAMESPACE/NAME of its CronJob, and the UID if the manifest has one. */
+#define KUBE_TAG "kubernetes-cronjob"
+#define KUBE_UID_TAG "kubernetes-uid"
+/* The annotation of a CronJob that `migrate suspend` has suspended; its value is the id of the job. */
+#define KUBE_SUSPENDED_FOR "chronos.dev/suspended-for"
+
+enum { KUBE_NAMESPACE_MAX = 63, KUBE_NAME_MAX = 253 };
+
 /* --- nodes.c --- */
 
 /* Parses one YAML document into nodes, with its aliases resolved but not expanded. libyaml's own loader has no limit
@@ -91,6 +99,22 @@ struct kube_parts {
 };
 
 /* Call it after all rules: it names each field that they have not read. */
-void kube_fields_report(const struct kube_parts *parts, struct buffer *remarks);
+void kube_fields_report(const struct kube_parts *parts, bool keeps_pod, struct buffer *remarks);
+
+/* --- kube_template.c --- */
+
+/* Adds the executor kubernetes with a copy of the pod template to the job. `space` NULL: no namespace. Returns why the
+ * CronJob cannot become such a job, or NULL. */
+const char *kube_template_add(struct migration *migration, const struct kube_parts *parts, const char *space,
+                              cJSON *job, struct buffer *remarks);
+
+/* --- kube_needs.c --- */
+
+/* Says what the jobs with the executor kubernetes need of the nodes and of the cluster. */
+
+/* Whether the first `size` bytes can name a namespace, or with dots a service account. */
+bool kube_is_name(const char *text, size_t size, bool may_have_dots);
+const char *kube_service_account(const cJSON *pod); /* never NULL */
+void kube_needs_note(struct migration *migration);
 
 #endif

@@ -25,7 +25,10 @@ struct cron_job {
     struct migration *migration;
     struct kube_parts parts;
     const char *name, *space; /* NULL: it has none */
-    const char *timezone;     /* for a CronJob that names none */
+    const struct kube_options *options;
+    bool keeps_pod;
+    /* By `migrate suspend`. Its job has all due times, so a new conversion must neither disable it nor delay it. */
+    bool is_handed_over;
     unsigned line;
     struct kube_schedule schedule;
     struct buffer remarks; /* each after a newline */
@@ -59,14 +62,22 @@ static void add_seconds(struct cron_job *from, cJSON *json, const char *name, in
 static void add_schedule(struct cron_job *from, cJSON *json)
 {
     const char *zone = source_text(from->parts.spec, "timeZone"), *prefix = from->schedule.timezone.data;
+    const bool has_start = from->options->start_at != NULL && !from->is_handed_over;
     (void)cJSON_AddStringToObject(json, "schedule", from->schedule.schedule.data);
-    (void)cJSON_AddStringToObject(json, "timezone", prefix != NULL ? prefix : zone != NULL ? zone : from->timezone);
+    (void)cJSON_AddStringToObject(json, "timezone",
+                                  prefix != NULL ? prefix
+                                  : zone != NULL ? zone
+                                                 : from->options->timezone);
     remark(from, zone != NULL && prefix != NULL, "timeZone is left out: the zone in the schedule comes first");
-    if (zone == NULL && prefix == NULL && strcmp(from->timezone, "UTC") == 0)
+    if (zone == NULL && prefix == NULL && strcmp(from->options->timezone, "UTC") == 0)
         migration_note(
             from->migration,
             "without timeZone Kubernetes uses the clock of its control plane; this assumes UTC, which is usual");
-    remark(from, !from->schedule.has_reading, "@every counts from the creation of the job, so its times move");
+    remark(from, !from->schedule.has_reading,
+           has_start ? "@every counts from start_at, so its times move"
+                     : "@every counts from the creation of the job, so its times move");
+    if (has_start)
+        (void)cJSON_AddStringToObject(json, "start_at", from->options->start_at);
     (void)cJSON_AddStringToObject(json, "dst_gap", "skip");
     (void)cJSON_AddStringToObject(json, "dst_overlap", "both");
     if (from->schedule.has_reading && from->schedule.reading.either_day) /* without it the server would warn */
@@ -76,7 +87,8 @@ static void add_schedule(struct cron_job *from, cJSON *json)
 static void add_timeout(struct cron_job *from, cJSON *json, bool has_retries)
 {
     const int64_t of_job = source_number(from->parts.job, "activeDeadlineSeconds", 0, INT64_MAX, -1);
-    const int64_t of_pod = source_number(from->parts.pod, "activeDeadlineSeconds", 1, INT32_MAX, -1);
+    const int64_t of_pod =
+        from->keeps_pod ? -1 : source_number(from->parts.pod, "activeDeadlineSeconds", 1, INT32_MAX, -1);
     const int64_t seconds = of_job > 0 && (of_pod < 0 || of_job < of_pod) ? of_job : of_pod;
     add_seconds(from, json, "timeout", seconds > 0 ? seconds : TIMEOUT_DAYS_MAX * DAY_SECONDS, TIMEOUT_DAYS_MAX);
     remark(from, of_job > 0 && has_retries,
@@ -123,8 +135,21 @@ static void add_tags(const struct cron_job *from, cJSON *json)
 {
     const cJSON *labels = source_object(from->parts.metadata, "labels"), *label;
     cJSON *tags = cJSON_AddObjectToObject(json, "tags"); /* migration_fit removes an empty one */
-    cJSON_ArrayForEach(label, labels)
-        (void)cJSON_AddStringToObject(tags, label->string, manifest_text(label));
+    const char *own = name_in(from->parts.metadata, "name"), *uid = member_string(from->parts.metadata, "uid");
+    char key[KUBE_NAMESPACE_MAX + KUBE_NAME_MAX + 2];
+    if (own != NULL && from->space != NULL) { /* first, so that migration_fit keeps them */
+        (void)snprintf(key, sizeof key, "%s/%s", from->space, own);
+        (void)cJSON_AddStringToObject(tags, KUBE_TAG, key);
+        if (uid != NULL)
+            (void)cJSON_AddStringToObject(tags, KUBE_UID_TAG, uid);
+    }
+    cJSON_ArrayForEach(label, labels) {
+        const char *value = manifest_text(label);
+        if (strcmp(label->string, KUBE_TAG) == 0 || strcmp(label->string, KUBE_UID_TAG) == 0)
+            source_mark(label, SOURCE_LEFT_OUT);
+        else
+            (void)cJSON_AddStringToObject(tags, label->string, value);
+    }
 }
 
 /* --- differences --- */
@@ -160,11 +185,12 @@ static void remark_pods(struct cron_job *from)
     const int64_t parallelism = source_number(from->parts.job, "parallelism", 0, INT32_MAX, 1);
     const int64_t pods = source_number(from->parts.job, "completions", 0, INT32_MAX, parallelism);
     if (parallelism == 0 || pods != 1)
-        buffer_appendf(&from->remarks,
-                       MIGRATE_DISABLED "Kubernetes runs %s (completions, parallelism), Chronos one command",
-                       parallelism == 0 || pods == 0 ? "no pod" : "several pods");
+        buffer_appendf(&from->remarks, MIGRATE_DISABLED "Kubernetes runs %s (completions, parallelism), Chronos one %s",
+                       parallelism == 0 || pods == 0 ? "no pod" : "several pods", from->keeps_pod ? "pod" : "command");
     if (source_bool(from->parts.job, "suspend", false))
         buffer_append_string(&from->remarks, MIGRATE_DISABLED "each Job is suspended until it is resumed");
+    if (from->keeps_pod)
+        return;
     remark_containers(from, "containers", "beside");
     remark_containers(from, "initContainers", "before");
 }
@@ -178,20 +204,38 @@ static void leave_out(struct cron_job *from, const char *why)
     from->migration->left_out++;
 }
 
-static cJSON *make_job(struct cron_job *from)
+/* Returns why there can be no such job, or NULL. */
+static const char *add_pod(struct cron_job *from, cJSON *json)
 {
-    cJSON *json = cJSON_CreateObject();
+    const char *account = kube_service_account(from->parts.pod);
+    if (from->space != NULL && !kube_is_name(from->space, strlen(from->space), false))
+        return "Kubernetes refuses the name of its namespace";
+    if (!kube_is_name(account, strlen(account), true))
+        return "Kubernetes refuses the name of its service account";
+    remark(from, from->space == NULL,
+           "it has no namespace, so it runs in the first one of the node's configuration, and `migrate suspend` does "
+           "not find it; give --namespace");
+    return kube_template_add(from->migration, &from->parts, from->space, json, &from->remarks);
+}
+
+/* Returns why there can be no such job, or NULL. */
+static const char *fill_job(struct cron_job *from, cJSON *json)
+{
+    const char *problem = NULL;
     const int64_t retries = source_number(from->parts.job, "backoffLimit", 0, INT32_MAX, BACKOFF_LIMIT);
     add_schedule(from, json);
-    container_convert(from->migration, from->parts.container, from->space, json, &from->remarks);
+    if (from->keeps_pod)
+        problem = add_pod(from, json);
+    else
+        container_convert(from->migration, from->parts.container, from->space, json, &from->remarks);
     add_timeout(from, json, retries > 0);
     add_concurrency(from, json);
     add_catchup(from, json);
     add_retries(from, json, retries);
     add_tags(from, json);
-    if (source_bool(from->parts.spec, "suspend", false))
+    if (source_bool(from->parts.spec, "suspend", false) && !from->is_handed_over)
         (void)cJSON_AddFalseToObject(json, "enabled");
-    return json;
+    return from->keeps_pod && migration_is_too_large(json) ? "its pod template is larger than a job can be" : problem;
 }
 
 /* Two CronJobs with the same name have different namespaces. */
@@ -215,20 +259,29 @@ static void quote_image(struct cron_job *from, struct migrated_job *job)
     migration_quote(from->migration, job, &(struct buffer){0}, line);
 }
 
+static void note_command_form(struct migration *migration)
+{
+    migration_note(migration,
+                   "the jobs with a command run on the nodes themselves, which need the programs of the images; "
+                   "they get neither the variables, the user nor the working directory of an image. With "
+                   "--form pod Kubernetes runs them");
+}
+
 static void add_job(struct cron_job *from)
 {
     struct buffer name, identity;
     struct schedule *schedule;
     struct error err;
-    cJSON *json = make_job(from);
-    if (migration_schedule(from->migration, json, &schedule, &err) != STATUS_OK) {
-        leave_out(from, err.message);
+    cJSON *json = cJSON_CreateObject();
+    const char *problem = fill_job(from, json);
+    if (problem != NULL || migration_schedule(from->migration, json, &schedule, &err) != STATUS_OK) {
+        leave_out(from, problem != NULL ? problem : err.message);
         cJSON_Delete(json);
         return;
     }
     schedule_free(schedule);
     remark_pods(from);
-    kube_fields_report(&from->parts, &from->remarks);
+    kube_fields_report(&from->parts, from->keeps_pod, &from->remarks);
     buffer_init(&name, TEXT_MAX);
     buffer_init(&identity, TEXT_MAX);
     choose_name(from, &name, &identity);
@@ -238,6 +291,8 @@ static void add_job(struct cron_job *from)
         job->reading = from->schedule.reading;
         job->has_reading = from->schedule.has_reading;
         quote_image(from, job);
+        if (!from->keeps_pod)
+            note_command_form(from->migration);
         migration_warn_lines(from->migration, job, from->line, &from->remarks);
         migration_fit(from->migration, job, from->line);
     }
@@ -270,18 +325,30 @@ static struct kube_parts open_parts(const cJSON *manifest)
     return parts;
 }
 
-static void take_cron_job(struct migration *migration, const cJSON *manifest, const char *timezone, unsigned line)
+static bool has_only_image(const cJSON *container)
+{
+    const cJSON *command = source_peek(container, "command");
+    const char *image = member_string(container, "image");
+    return image != NULL && *image != '\0' && (command == NULL || (cJSON_IsArray(command) && command->child == NULL));
+}
+
+static void take_cron_job(struct migration *migration, const cJSON *manifest, const struct kube_options *options,
+                          unsigned line)
 {
     struct cron_job from = {.migration = migration,
                             .parts = open_parts(manifest),
-                            .timezone = timezone,
+                            .options = options,
                             .line = yaml_line_of(manifest) > 0 ? yaml_line_of(manifest) : line};
     const char *schedule = source_text(from.parts.spec, "schedule");
     buffer_init(&from.remarks, MIGRATED_BYTES_MAX);
     from.name = name_in(from.parts.metadata, "name");
     from.name = from.name != NULL ? from.name : name_in(from.parts.metadata, "generateName");
     from.space = name_in(from.parts.metadata, "namespace");
+    from.space = from.space != NULL ? from.space : options->space;
+    from.is_handed_over = source_peek(source_peek(from.parts.metadata, "annotations"), KUBE_SUSPENDED_FOR) != NULL;
     from.parts.container = choose_container(&from);
+    from.keeps_pod =
+        options->form == KUBE_FORM_AUTO ? has_only_image(from.parts.container) : options->form == KUBE_FORM_POD;
     if (schedule == NULL && !cJSON_IsRaw(source_peek(from.parts.spec, "schedule")))
         leave_out(&from, "it has no schedule");
     else if (schedule == NULL || strstr(schedule, "{{") != NULL)
@@ -296,8 +363,8 @@ static void take_cron_job(struct migration *migration, const cJSON *manifest, co
 }
 
 /* Handles a CronJob, or a list of resources. Items of a CronJobList may omit their kind. */
-static void take_resource(struct migration *migration, const cJSON *manifest, const char *timezone, unsigned line,
-                          bool in_list, int *others)
+static void take_resource(struct migration *migration, const cJSON *manifest, const struct kube_options *options,
+                          unsigned line, bool in_list, int *others)
 {
     const cJSON *items = source_peek(manifest, "items"), *item;
     const char *kind = member_string(manifest, "kind");
@@ -305,18 +372,19 @@ static void take_resource(struct migration *migration, const cJSON *manifest, co
         return;
     if (cJSON_IsArray(items) && kind != NULL && strlen(kind) >= 4 && strcmp(kind + strlen(kind) - 4, "List") == 0) {
         cJSON_ArrayForEach(item, items)
-            take_resource(migration, item, timezone, line, strcmp(kind, "CronJobList") == 0, others);
+            take_resource(migration, item, options, line, strcmp(kind, "CronJobList") == 0, others);
     } else if (cJSON_IsArray(manifest)) {
         cJSON_ArrayForEach(item, manifest)
-            take_resource(migration, item, timezone, line, false, others);
+            take_resource(migration, item, options, line, false, others);
     } else if (kind != NULL ? strcmp(kind, "CronJob") == 0 : in_list) {
-        take_cron_job(migration, manifest, timezone, line);
+        take_cron_job(migration, manifest, options, line);
     } else {
         ++*others;
     }
 }
 
-void migrate_kubernetes(struct migration *migration, const struct migrate_text *text, const char *timezone)
+void migrate_kubernetes(struct migration *migration, const struct migrate_text *text,
+                        const struct kube_options *options)
 {
     const char *at = text->text.data != NULL ? text->text.data : "";
     unsigned line = 1;
@@ -325,13 +393,10 @@ void migrate_kubernetes(struct migration *migration, const struct migrate_text *
         unsigned first = line;
         cJSON *manifest = manifest_next(migration, &at, &line);
         if (manifest != NULL && !cJSON_IsNull(manifest))
-            take_resource(migration, manifest, timezone, first, false, &others);
+            take_resource(migration, manifest, options, first, false, &others);
         cJSON_Delete(manifest);
     }
-    if (migration->count > 0)
-        migration_note(migration,
-                       "the jobs run on the nodes themselves, which need the programs of the images; they get "
-                       "neither the variables, the user nor the working directory of an image");
+    kube_needs_note(migration);
     if (others > 0)
         migration_warn(migration, NULL, 0, "ignored %d resource%s other than CronJobs", others, others == 1 ? "" : "s");
 }

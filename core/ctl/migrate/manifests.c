@@ -248,11 +248,54 @@ static void refuse(struct migration *migration, const struct nodes *nodes, unsig
     migration->left_out++;
 }
 
+/* The half of a surrogate pair that `at` has as \uXXXX, without its first value `base`; -1: none. */
+static long surrogate_at(const char *at, const char *end, long base)
+{
+    char digits[5] = "";
+    if (end - at < 6 || at[0] != '\\' || at[1] != 'u')
+        return -1;
+    memcpy(digits, at + 2, 4);
+    const long half = strtol(digits, NULL, 16) - base;
+    return half >= 0 && half < 0x400 ? half : -1;
+}
+
+/* JSON escapes a character above U+FFFF as a surrogate pair, which libyaml refuses. Appends JSON with the escapes of
+ * YAML, and nothing for another text. */
+static void join_surrogates(const char *text, size_t size, struct buffer *out)
+{
+    const size_t begin = strncmp(text, "---", 3) == 0 ? 3 : 0;
+    const char first = text[begin + strspn(text + begin, " \t\n")], *end = text + size;
+    if ((first != '{' && first != '[') || memchr(text, '\\', size) == NULL)
+        return;
+    for (const char *at = text; at < end;) {
+        const long high = surrogate_at(at, end, 0xd800), low = high >= 0 ? surrogate_at(at + 6, end, 0xdc00) : -1;
+        const size_t step = low >= 0 ? 12 : *at == '\\' && end - at > 1 ? 2 : 1;
+        if (low >= 0)
+            buffer_appendf(out, "\\U%08lx", (unsigned long)(0x10000 + (high << 10) + low));
+        else
+            buffer_append(out, at, step);
+        at += step;
+    }
+}
+
+static struct nodes parse_document(struct migration *migration, const char *text, size_t size)
+{
+    struct nodes nodes = nodes_parse(migration, (struct bytes){text, size});
+    struct buffer joined;
+    buffer_init(&joined, size + 1);
+    if (nodes.problem != NULL && !nodes.is_limit)
+        join_surrogates(text, size, &joined);
+    if (joined.failed == STATUS_OK && joined.size > 0 && joined.size < size)
+        nodes = nodes_parse(migration, buffer_bytes(&joined));
+    buffer_deinit(&joined);
+    return nodes;
+}
+
 /* NULL for an empty or invalid document. */
 static cJSON *read_document(struct migration *migration, const char *text, size_t size, unsigned line)
 {
     struct reader reader = {.migration = migration, .first_line = line};
-    const struct nodes nodes = nodes_parse(migration, (struct bytes){text, size});
+    const struct nodes nodes = parse_document(migration, text, size);
     if (nodes.problem != NULL)
         refuse(migration, &nodes, line, text, size);
     cJSON *value = nodes.root != NULL ? value_of(&reader, nodes.root) : NULL;

@@ -4,9 +4,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
+#include "ctl/arguments/when.h"
 #include "ctl/commands/commands.h"
 #include "cron/system.h"
+#include "ctl/migrate/kube_internal.h"
 #include "ctl/migrate/migrate.h"
 #include "ctl/migrate/systemd.h"
 #include "ctl/migrate/text.h"
@@ -113,15 +116,82 @@ static int convert_dkron(struct invocation *invocation, struct migration *migrat
     return migration_finish(invocation, migration, "DKRON");
 }
 
+static int read_form(const struct invocation *invocation, enum kube_form *ret)
+{
+    static const char *const names[] = {
+        [KUBE_FORM_AUTO] = "auto", [KUBE_FORM_POD] = "pod", [KUBE_FORM_COMMAND] = "command"};
+    const char *form = arguments_text(&invocation->arguments, "form");
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (form == NULL || strcmp(form, names[i]) == 0) {
+            *ret = (enum kube_form)i;
+            return EXIT_CODE_OK;
+        }
+    return complain_usage("--form %s: it is auto, pod or command", form);
+}
+
+/* Leaves `out` unchanged without the flag. */
+static int read_start(const struct invocation *invocation, char out[TIME_TEXT_SIZE])
+{
+    const char *text = arguments_text(&invocation->arguments, "start-at");
+    struct when_zone zone;
+    struct when when;
+    struct error err;
+    if (text == NULL)
+        return EXIT_CODE_OK;
+    when_zone_open(arguments_text(&invocation->arguments, "timezone"), &zone);
+    const enum status status = when_parse(text, zone.zone, invocation->now_ms, WHEN_FUTURE, &when, &err);
+    when_zone_close(&zone);
+    if (status != STATUS_OK)
+        return complain_usage("--start-at: %s", err.message);
+    time_format(when.at_ms / 1000 * 1000, out);
+    return EXIT_CODE_OK;
+}
+
+static int check_kubernetes_names(const char *space, const char *account)
+{
+    const char *slash = account != NULL ? strchr(account, '/') : NULL;
+    if (space != NULL && !kube_is_name(space, strlen(space), false))
+        return complain_usage("--namespace %s: it has up to 63 lower-case letters, digits and \"-\"", space);
+    if (account != NULL && (slash == NULL || !kube_is_name(account, (size_t)(slash - account), false) ||
+                            !kube_is_name(slash + 1, strlen(slash + 1), true)))
+        return complain_usage("--rights %s: it is NAMESPACE/NAME of the service account of Chronos", account);
+    return EXIT_CODE_OK;
+}
+
+static int show_rights(struct invocation *invocation, const struct migration *migration, const char *account)
+{
+    struct error err;
+    if (migration->failed != STATUS_OK)
+        migration_complain(migration);
+    else if (migrate_kubernetes_rights(migration, account, &invocation->out, &err) != STATUS_OK)
+        complain(migration->label, "%s", err.message);
+    else
+        return EXIT_CODE_OK;
+    buffer_clear(&invocation->out);
+    return EXIT_CODE_REFUSED;
+}
+
 static int convert_kubernetes(struct invocation *invocation, struct migration *migration, struct migrate_text *text)
 {
     const char *zone = arguments_text(&invocation->arguments, "timezone");
+    const char *account = arguments_text(&invocation->arguments, "rights");
+    char start[TIME_TEXT_SIZE] = "";
+    struct kube_options options = {.timezone = zone != NULL ? zone : "UTC",
+                                   .space = arguments_text(&invocation->arguments, "namespace")};
     int code = check_flags(invocation, migration);
+    if (code == EXIT_CODE_OK)
+        code = read_form(invocation, &options.form);
+    if (code == EXIT_CODE_OK)
+        code = read_start(invocation, start);
+    if (code == EXIT_CODE_OK)
+        code = check_kubernetes_names(options.space, account);
     if (code != EXIT_CODE_OK)
         return code;
+    options.start_at = start[0] != '\0' ? start : NULL;
     migration->nothing = "the file has no CronJob";
-    migrate_kubernetes(migration, text, zone != NULL ? zone : "UTC");
-    return migration_finish(invocation, migration, "KUBERNETES");
+    migrate_kubernetes(migration, text, &options);
+    return account != NULL ? show_rights(invocation, migration, account)
+                           : migration_finish(invocation, migration, "KUBERNETES");
 }
 
 static int migrate(struct invocation *invocation,
@@ -307,6 +377,12 @@ const struct command command_migrate_dkron = {
 
 static const struct flag migrate_kubernetes_flags[] = {
     {"timezone", 0, FLAG_TEXT, "ZONE", "time zone of CronJobs without timeZone (default UTC)"},
+    {"form", 0, FLAG_TEXT, "FORM",
+     "pod (runs in Kubernetes), command (on a node), or auto: pod without a command (default)"},
+    {"namespace", 0, FLAG_TEXT, "NAME", "namespace of CronJobs that name none"},
+    {"start-at", 0, FLAG_TEXT, "TIME", "the jobs take the due times from then on, such as 10m or 18:00"},
+    {"rights", 0, FLAG_TEXT, "NAMESPACE/ACCOUNT",
+     "write no jobs; print the Roles that this service account of Chronos needs"},
     MIGRATE_TAG_FLAG,
     MIGRATE_DRY_RUN_FLAG,
     END_OF_FLAGS,
@@ -322,7 +398,8 @@ const struct command command_migrate_kubernetes = {
     .run = run_migrate_kubernetes,
     .is_local = true,
     .summary = "Make a job file from CronJobs of Kubernetes",
-    .details = "Standard error, and comments in the file, name what differs from Kubernetes.\n"
+    .details = "Standard error, and comments in the file, name what differs from Kubernetes, and what the nodes need.\n"
+               "Once the jobs exist, `migrate suspend` suspends the CronJobs.\n"
                "\n"
                "Examples:\n"
                "  kubectl get cronjobs -o yaml | chronosctl migrate kubernetes - > jobs.yaml\n"

@@ -33,8 +33,28 @@ void migrate_dkron(struct migration *migration, const struct migrate_text *text,
 
 /* Converts CronJobs of Kubernetes to jobs. */
 
-/* Adds a job for each CronJob of the manifests, also in lists; ignores other resources. `timezone`: for CronJobs that
- * name none. */
-void migrate_kubernetes(struct migration *migration, const struct migrate_text *text, const char *timezone);
+enum kube_form {
+    KUBE_FORM_AUTO,    /* POD if the container has an image and no command; otherwise COMMAND */
+    KUBE_FORM_POD,     /* the executor kubernetes, with the whole pod template */
+    KUBE_FORM_COMMAND, /* the command of the container, on a node */
+};
+
+struct kube_options {
+    enum kube_form form;
+    const char *timezone; /* for CronJobs that name none */
+    const char *space;    /* the namespace, likewise; may be NULL */
+    const char *start_at; /* for each job; NULL: not set */
+};
+
+/* Adds a job for each CronJob of the manifests, also in lists; ignores other resources. */
+void migrate_kubernetes(struct migration *migration, const struct migrate_text *text,
+                        const struct kube_options *options);
+
+/* --- kube_needs.c --- */
+
+/* Appends a Role and its binding for each namespace in which the jobs run pods. `account`: a valid NAMESPACE/NAME.
+ * INVALID if there is no such job, or one has no namespace or that of the account. */
+must_use enum status migrate_kubernetes_rights(const struct migration *migration, const char *account,
+                                               struct buffer *out, struct error *err);
 
 #endif

@@ -91,6 +91,9 @@ static void add_rows(struct migrated_job *job, const struct schedule *schedule, 
     const struct zone *zone = schedule_zone(schedule);
     const cJSON *given = cJSON_GetObjectItemCaseSensitive(job->json, "schedule"), *member = given->child;
     struct times ours = our_times(schedule, job->json, now_ms, disabled ? 0 : count);
+    int64_t start_ms;
+    if (member_time(job->json, "start_at", &start_ms) && start_ms > now_ms)
+        now_ms = start_ms - 1;
     struct times theirs = their_times(job, zone, now_ms, disabled ? 0 : count);
     int rows = ours.count > theirs.count ? ours.count : theirs.count;
     for (int i = 0; i == 0 || i < rows || member != NULL; i++) {

@@ -25,9 +25,15 @@ struct migration migrated_crontab(const char *text, struct crontab_options optio
 
 struct migration migrated_manifests(const char *text)
 {
+    return migrated_manifests_with(text, (struct kube_options){.form = KUBE_FORM_COMMAND});
+}
+
+struct migration migrated_manifests_with(const char *text, struct kube_options options)
+{
     struct migrate_text decoded;
     struct migration migration = begin(text, &decoded);
-    migrate_kubernetes(&migration, &decoded, "UTC");
+    options.timezone = "UTC";
+    migrate_kubernetes(&migration, &decoded, &options);
     migrate_text_deinit(&decoded);
     assert_int_equal(migration.failed, STATUS_OK);
     return migration;

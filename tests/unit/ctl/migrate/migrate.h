@@ -8,6 +8,7 @@
 /* Both use the name "file" for messages. Free the result with migration_deinit. */
 struct migration migrated_crontab(const char *text, struct crontab_options options); /* timezone: UTC if NULL */
 struct migration migrated_manifests(const char *text);
+struct migration migrated_manifests_with(const char *text, struct kube_options options);
 struct migration migrated_dkron(const char *text); /* jobs without a time zone: Europe/Berlin */
 
 /* Checks a member of a job in printed form: "\"0 2 * * *\"", "{\"A\":\"b\"}"; "" if the job does not have it. */

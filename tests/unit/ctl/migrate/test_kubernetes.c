@@ -426,6 +426,8 @@ static void test_yaml_of_kubernetes(void **state)
         with((struct parts){.command = "[&a a, &a !!str 5, *a, null, 2027-01-01, 1:30, -, -e]"});
     assert_member(&migration, 0, "enabled", "");
     assert_job(migration, "argv", "[\"a\",\"5\",\"5\",\"\",\"2027-01-01\",\"1:30\",\"-\",\"-e\"]");
+    assert_job(with((struct parts){.command = "[\"\\ud83d\\udc69\", \"\\\\ud83d\"]"}), "argv",
+               "[\"\xf0\x9f\x91\xa9\",\"\\\\ud83d\"]");
     assert_job(with((struct parts){.command = "[sleep, 010]"}), "argv", "[\"sleep\",\"010\"]");
     assert_job(with((struct parts){.container = "<<: [{command: [b]}, {command: [c]}],"}), "argv", "[\"b\"]");
 }
@@ -486,6 +488,99 @@ static void test_no_yaml(void **state)
     migration_deinit(&migration);
 }
 
+/* --- the form that keeps the pod --- */
+
+static struct migration pod_job(const char *metadata, const char *job, const char *pod, const char *container,
+                                struct kube_options options)
+{
+    char text[4096];
+    (void)snprintf(
+        text, sizeof text,
+        "{kind: CronJob, metadata: {%s name: web}, spec: {schedule: '0 3 * * *', timeZone: UTC, jobTemplate: "
+        "{spec: {%s template: {metadata: {creationTimestamp: null}, spec: {%s containers: [{%s image: i}]}}}}}}",
+        metadata, job, pod, container);
+    return migrated_manifests_with(text, options);
+}
+
+static const struct kube_options in_batch = {.space = "batch"};
+
+static void test_form(void **state)
+{
+    (void)state;
+    assert_job(pod_job("", "", "", "args: [a],", in_batch), "executor", "\"kubernetes\"");
+    assert_job(pod_job("", "", "", "command: [],", in_batch), "executor", "\"kubernetes\"");
+    assert_job(pod_job("", "", "", "command: [a],", in_batch), "executor", "\"shell\"");
+    assert_job(pod_job("", "", "", "command: [a],", (struct kube_options){.form = KUBE_FORM_POD}), "executor",
+               "\"kubernetes\"");
+    assert_job(pod_job("", "", "", "", (struct kube_options){.form = KUBE_FORM_COMMAND}), "enabled", "false");
+}
+
+static void test_whole_template(void **state)
+{
+    struct migration migration =
+        pod_job("namespace: own, uid: u,", "backoffLimit: 2, activeDeadlineSeconds: 90,",
+                "activeDeadlineSeconds: 30, serviceAccountName: sa, hostPID: no, new: {mode: 0644, emptyDir: {}},", "",
+                in_batch);
+    (void)state;
+    assert_member(
+        &migration, 0, "config",
+        "{\"namespace\":\"own\",\"pod_template\":{\"spec\":{\"activeDeadlineSeconds\":30,\"serviceAccountName\":"
+        "\"sa\",\"hostPID\":false,\"new\":{\"mode\":420,\"emptyDir\":{}},\"containers\":[{\"image\":\"i\"}]}}}");
+    assert_member(&migration, 0, "timeout", "\"1m30s\"");
+    assert_member(&migration, 0, "tags", "{\"kubernetes-cronjob\":\"own/web\",\"kubernetes-uid\":\"u\"}");
+    assert_member(&migration, 0, "enabled", "");
+    assert_noted(&migration, "{namespaces: [\"own\"], service_accounts: [\"own/sa\"]}");
+    assert_not_warned(&migration, "left out");
+    migration_deinit(&migration);
+}
+
+static void test_what_a_pod_job_names(void **state)
+{
+    static const struct {
+        const char *job, *pod, *container, *warning, *enabled;
+    } cases[] = {
+        {"", "restartPolicy: OnFailure,", "", "each retry has a new pod", ""},
+        {"podFailurePolicy: {rules: [x]},", "", "", "left out of the Job: podFailurePolicy", ""},
+        {"", "restartPolicy: Always,", "", "restartPolicy of the pod is \"Always\"", "false"},
+        {"completions: 2,", "", "", "Kubernetes runs several pods (completions, parallelism), Chronos one pod",
+         "false"},
+        {"managedBy: x,", "", "", "of the Job: managedBy", "false"},
+        {"", "", "args: [5],", "spec.containers.0.args.0 of the pod template is not text", "false"},
+        {"", "", "args: [{{ .Values.x }}],", "is left out: it is a template", "false"},
+        {"", "priority: .inf,", "", "spec.priority of the pod template is left out: it is .inf", "false"},
+        {"", "", "workingDir: '/${env:A}',", "workingDir of the pod template has text such as", "false"},
+        {"", "", "args: ['$(echo ${var:A})'],", "args.0 of the pod template has text such as", "false"},
+        {"", "nodeSelector: {'${var:A}': b},", "", "refuses a reference in a name", "false"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct migration migration = pod_job("", cases[i].job, cases[i].pod, cases[i].container, in_batch);
+        assert_warned(&migration, 0, cases[i].warning);
+        assert_job(migration, "enabled", cases[i].enabled);
+    }
+}
+
+static void test_what_cannot_be_a_pod_job(void **state)
+{
+    static const char *const pods[] = {"a: [[[[[[[[[[[]]]]]]]]]]],", "serviceAccountName: A B,"};
+    (void)state;
+    assert_job(pod_job("", "", "a: [[[[[[[[[[]]]]]]]]]],", "", in_batch), "enabled", "");
+    for (size_t i = 0; i < sizeof pods / sizeof *pods; i++) {
+        struct migration migration = pod_job("", "", pods[i], "", in_batch);
+        assert_int_equal(migration.count, 0);
+        assert_int_equal(migration.left_out, 1);
+        migration_deinit(&migration);
+    }
+}
+
+static void test_start_at(void **state)
+{
+    const struct kube_options options = {.start_at = "2030-01-01T00:00:00Z"};
+    (void)state;
+    assert_job(pod_job("", "", "", "", options), "start_at", "\"2030-01-01T00:00:00Z\"");
+    assert_job(pod_job("annotations: {chronos.dev/suspended-for: job_1},", "", "", "", options), "start_at", "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -504,6 +599,11 @@ int main(void)
         cmocka_unit_test(test_what_gets_no_warning),
         cmocka_unit_test(test_yaml_of_kubernetes),
         cmocka_unit_test(test_expansion),
+        cmocka_unit_test(test_form),
+        cmocka_unit_test(test_whole_template),
+        cmocka_unit_test(test_what_a_pod_job_names),
+        cmocka_unit_test(test_what_cannot_be_a_pod_job),
+        cmocka_unit_test(test_start_at),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
