@@ -45,6 +45,12 @@ target_include_directories(test_executor_container_pulls PRIVATE ${container})
 if(TARGET kubernetes_client)
   add_subdirectory(kubernetes_client)
 endif()
+if(TARGET executor_kubernetes)
+  set(kubernetes ${PROJECT_SOURCE_DIR}/plugins/executor_kubernetes)
+  chronos_unit_test(executor_kubernetes_parts SOURCES test_kubernetes_parts.c ${kubernetes}/config.c ${kubernetes}/manifest.c
+    ${kubernetes}/rules.c ${kubernetes}/verdict.c ${PROJECT_SOURCE_DIR}/plugins/run_outputs.c USES chronos_sdk kubernetes_client)
+  target_include_directories(test_executor_kubernetes_parts PRIVATE ${kubernetes})
+endif()
 chronos_unit_test(executor_mqtt_tls SOURCES test_mqtt_tls.c ${PROJECT_SOURCE_DIR}/plugins/executor_mqtt/tls.c
   USES PkgConfig::SSL PkgConfig::CRYPTO Threads::Threads)
 target_include_directories(test_executor_mqtt_tls PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_mqtt)

@@ -1,0 +1,272 @@
+/* The Kubernetes executor's interface to the host. */
+#include <chronos/plugin_log.h>
+
+#include "../bundled.h"
+#include "../run_params.h"
+#include "config.h"
+#include "engine.h"
+
+struct kubernetes {
+    struct rules rules;
+    int64_t start_timeout_ms;
+    struct engine *engine;
+};
+
+/* --- attempts --- */
+
+static int32_t kubernetes_validate(void *self, const struct chronos_run *run, struct chronos_error *err)
+{
+    cJSON *template = config_template(run, err);
+    const int32_t status = template != NULL ? CHRONOS_OK : err->code;
+
+    (void)self; /* the lists of this node do not decide for the others */
+    cJSON_Delete(template);
+    return status;
+}
+
+/* `handle->name` "": the attempt is new. */
+static int32_t add_attempt(const struct kubernetes *kubernetes, const struct chronos_run *run, cJSON *template,
+                           const struct handle *handle, struct chronos_error *err)
+{
+    const char *timeout = run_param_text(run, "start_timeout");
+    struct site *site = engine_site(kubernetes->engine);
+
+    if (site->detach == NULL) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "this host cannot keep attempts that outlive their node");
+    }
+    struct attempt *attempt =
+        attempt_new(site, run, template, timeout != NULL ? strtoll(timeout, NULL, 10) : kubernetes->start_timeout_ms);
+    if (attempt == NULL) {
+        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for the Kubernetes Job");
+    }
+    attempt->handle = *handle;
+    if (handle->name[0] == '\0') {
+        memcpy(attempt->handle.name, attempt->manifest.name, sizeof(attempt->handle.name));
+    }
+    engine_add(kubernetes->engine, attempt);
+    return CHRONOS_OK;
+}
+
+static int32_t kubernetes_start(void *self, const struct chronos_run *run, struct chronos_error *err)
+{
+    const struct kubernetes *kubernetes = self;
+    const char *team = CHRONOS_HAS(run, struct chronos_run, team) ? run->team : NULL;
+    cJSON *template = config_check_secrets(run, err) == CHRONOS_OK ? config_template(run, err) : NULL;
+    const char *space = template != NULL ? rules_admit(&kubernetes->rules, team, run_param_text(run, "namespace"),
+                                                       template_account(template), err)
+                                         : NULL;
+    int32_t status = CHRONOS_OK;
+
+    if (space != NULL) {
+        struct handle handle = {0};
+        (void)snprintf(handle.space, sizeof(handle.space), "%s", space);
+        status = add_attempt(kubernetes, run, template, &handle, err);
+    } else if (err->code == CHRONOS_INVALID) { /* only a result has a cause */
+        struct verdict verdict = {.exit_code = -1};
+        verdict_set(&verdict, CHRONOS_OUTCOME_FAILED, "refused", "%s", err->msg);
+        site_complete(engine_site(kubernetes->engine), run->run_token, &verdict);
+    } else {
+        status = err->code;
+    }
+    cJSON_Delete(template);
+    return status;
+}
+
+/* The lists of the first node have admitted the attempt. A refusal here would leave its pod running unseen. */
+static int32_t kubernetes_attach(void *self, const struct chronos_run *run, uint32_t version,
+                                 const struct chronos_bytes *bytes, struct chronos_error *err)
+{
+    struct handle handle;
+
+    if (!handle_read(&handle, version, bytes)) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "this version cannot read the handle of the Kubernetes Job");
+    }
+    cJSON *template = config_template(run, err);
+    const int32_t status = template != NULL ? add_attempt(self, run, template, &handle, err) : err->code;
+    cJSON_Delete(template);
+    return status;
+}
+
+static void kubernetes_cancel(void *self, uint64_t run_token, int32_t reason, uint64_t grace_ms)
+{
+    (void)reason;   /* the host reports it */
+    (void)grace_ms; /* the pod has its own grace period */
+    engine_post(((struct kubernetes *)self)->engine, run_token, MAIL_CANCEL);
+}
+
+static void kubernetes_committed(void *self, uint64_t run_token)
+{
+    engine_post(((struct kubernetes *)self)->engine, run_token, MAIL_COMMITTED);
+}
+
+static void kubernetes_detach(void *self, uint64_t run_token)
+{
+    engine_post(((struct kubernetes *)self)->engine, run_token, MAIL_DETACH);
+}
+
+static void kubernetes_release(void *self, uint32_t version, const struct chronos_bytes *bytes)
+{
+    struct handle handle;
+
+    if (handle_read(&handle, version, bytes)) {
+        engine_release(((struct kubernetes *)self)->engine, &handle);
+    }
+}
+
+/* --- the instance --- */
+
+static struct credentials_source source_of(const struct chronos_host *host)
+{
+    struct credentials_source source = {0};
+
+    (void)host->ops->config_string(host, "kubeconfig", &source.kubeconfig);
+    (void)host->ops->config_string(host, "context", &source.context);
+    return source;
+}
+
+static bool load_rules(struct rules *rules, const struct chronos_host *host, chronos_refuse refuse, void *arg)
+{
+    const struct credentials_source source = source_of(host);
+    char *own = credentials_own_namespace(NULL);
+    const bool is_valid = rules_load(rules, host, own, refuse, arg);
+
+    free(own);
+    if (source.context != NULL && source.kubeconfig == NULL) {
+        refuse(arg, "context", "names a context of kubeconfig, which is not set");
+        return false;
+    }
+    return is_valid;
+}
+
+static void kubernetes_check(const struct chronos_host *host, chronos_refuse refuse, void *arg)
+{
+    struct rules rules;
+
+    (void)load_rules(&rules, host, refuse, arg);
+    rules_deinit(&rules);
+}
+
+static void keep_refusal(void *err, const char *option, const char *sentence)
+{
+    (void)plugin_error(err, CHRONOS_INVALID, 0, "%s: %s", option, sentence);
+}
+
+/* The files may come later, so the node starts without them. */
+static void warn_of_credentials(const struct chronos_host *host, const struct credentials_source *source)
+{
+    struct credentials credentials;
+    char why[CLIENT_WHY_SIZE];
+
+    if (credentials_load(source, &credentials, why)) {
+        credentials_deinit(&credentials);
+    } else {
+        plugin_log(host, CHRONOS_LOG_WARN, "runs wait until the node can log in to Kubernetes: %s", why);
+    }
+}
+
+static void kubernetes_destroy(void *self)
+{
+    struct kubernetes *kubernetes = self;
+
+    if (kubernetes->engine != NULL) {
+        engine_stop(kubernetes->engine);
+    }
+    rules_deinit(&kubernetes->rules);
+    free(kubernetes);
+}
+
+static int32_t kubernetes_create(const struct chronos_host *host, void **self, struct chronos_error *err)
+{
+    const struct credentials_source source = source_of(host);
+    struct kubernetes *kubernetes = calloc(1, sizeof(*kubernetes));
+
+    if (kubernetes == NULL) {
+        return plugin_error(err, CHRONOS_NOMEM, 0, "no memory for the Kubernetes executor");
+    }
+    if (!load_rules(&kubernetes->rules, host, keep_refusal, err)) {
+        kubernetes_destroy(kubernetes);
+        return CHRONOS_INVALID;
+    }
+    (void)host->ops->config_int(host, "default_start_timeout", &kubernetes->start_timeout_ms);
+    warn_of_credentials(host, &source);
+    kubernetes->engine = engine_start(host, &source, kubernetes->rules.all_namespaces);
+    if (kubernetes->engine == NULL) {
+        kubernetes_destroy(kubernetes);
+        return plugin_error(err, CHRONOS_NOMEM, 0, "no thread for the Kubernetes executor");
+    }
+    *self = kubernetes;
+    return CHRONOS_OK;
+}
+
+static const void *kubernetes_get_extension(void *self, const char *id)
+{
+    static const struct chronos_detach detach = {.struct_size = sizeof(detach),
+                                                 .committed = kubernetes_committed,
+                                                 .attach = kubernetes_attach,
+                                                 .detach = kubernetes_detach,
+                                                 .release = kubernetes_release};
+    static const struct chronos_quick_validate quick = {.struct_size = sizeof(quick)};
+
+    (void)self; /* all instances have the same ones */
+    if (strcmp(id, CHRONOS_DETACH) == 0) {
+        return &detach;
+    }
+    return strcmp(id, CHRONOS_QUICK_VALIDATE) == 0 ? &quick : NULL;
+}
+
+static const struct chronos_executor_ops kubernetes_ops = {
+    .struct_size = sizeof(kubernetes_ops),
+    .validate = kubernetes_validate,
+    .start = kubernetes_start,
+    .cancel = kubernetes_cancel,
+};
+
+#define PER_JOB CHRONOS_OPTION_PER_JOB
+
+static const struct chronos_option kubernetes_options[] = {
+    {"kubeconfig", CHRONOS_OPTION_STRING, 0, NULL, "1..4095",
+     "File with a token or a client certificate. Default: the service account of the node's pod."},
+    {"context", CHRONOS_OPTION_STRING, 0, NULL, "1..512", "Context in kubeconfig. Default: its current one."},
+    {"namespaces", CHRONOS_OPTION_STRING, CHRONOS_OPTION_LIST, NULL, "0..256",
+     "Namespaces that jobs may use. The first is the default."},
+    {"service_accounts", CHRONOS_OPTION_STRING, CHRONOS_OPTION_LIST, NULL, "0..1024",
+     "Service accounts that jobs may use: NAME or NAMESPACE/NAME."},
+    {"teams", CHRONOS_OPTION_JSON, 0, NULL, NULL, "Own namespaces and service_accounts for the jobs of each team."},
+    {"own_namespace", CHRONOS_OPTION_STRING, 0, NULL, "1..63", "Namespace of Chronos, in which jobs never run."},
+    {"default_start_timeout", CHRONOS_OPTION_DURATION, 0, "10m", "1s..168h", "start_timeout of jobs that set none."},
+    {"image", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..512", "The image, such as docker.io/library/alpine:3."},
+    {"command", CHRONOS_OPTION_JSON, PER_JOB, NULL, NULL,
+     "A text for /bin/sh -c, or a list instead of the image's entry point."},
+    {"args", CHRONOS_OPTION_JSON, PER_JOB, NULL, NULL, "A list of arguments, instead of the image's own."},
+    {"env", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_MAP | CHRONOS_OPTION_VALUES_TEXT, NULL, "0..1000",
+     "Variables. They reach the pod through a Secret."},
+    {"resources", CHRONOS_OPTION_JSON, PER_JOB, NULL, NULL, "requests and limits, as in Kubernetes."},
+    {"namespace", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..63",
+     "Namespace of the pod. Default: the first that the node allows."},
+    {"service_account", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..253",
+     "Service account of the pod. Without it, the pod gets no token."},
+    {"user", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..10", "User id in the container, or \"image\". Default: 65534."},
+    {"pull", CHRONOS_OPTION_ENUM, PER_JOB, NULL, "missing|always|never", "When the kubelet pulls the image."},
+    {"start_timeout", CHRONOS_OPTION_DURATION, PER_JOB, NULL, "1s..168h", "How long the pod may wait until it runs."},
+    {"pod_template", CHRONOS_OPTION_JSON, PER_JOB, NULL, NULL, "metadata and spec of the pod, instead of image."},
+    {"container", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..63",
+     "The container of pod_template that decides the result alone."},
+};
+
+static const struct chronos_component kubernetes_component = {
+    .struct_size = sizeof(kubernetes_component),
+    .kind = CHRONOS_KIND_EXECUTOR,
+    .id = "kubernetes",
+    .summary = "Runs a pod as a Kubernetes Job",
+    .shorthand = "kubernetes",
+    .options = kubernetes_options,
+    .n_options = sizeof(kubernetes_options) / sizeof(kubernetes_options[0]),
+    .option_stride = sizeof(kubernetes_options[0]),
+    .ops = &kubernetes_ops,
+    .create = kubernetes_create,
+    .destroy = kubernetes_destroy,
+    .get_extension = kubernetes_get_extension,
+    .check = kubernetes_check,
+};
+
+BUNDLED_PLUGIN("executor_kubernetes", &kubernetes_component, "compiler " __VERSION__)
