@@ -99,11 +99,13 @@ struct client *client_start(const struct client_options *options)
     line_init(&client->requests.others);
     line_init(&client->followed.waiting);
     line_init(&client->fetched.waiting);
+    client->followed.active_max = options->followed_logs_max > 0 ? options->followed_logs_max : POD_LOGS_FOLLOWED_MAX;
+    client->fetched.active_max = POD_LOGS_FETCHED_MAX;
     client->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     client->multi = curl_multi_new();
 
     struct credentials_source *source = &client->options.source;
-    long kept = REQUESTS_ACTIVE_MAX + POD_LOGS_FOLLOWED_MAX + POD_LOGS_FETCHED_MAX;
+    long kept = REQUESTS_ACTIVE_MAX + (long)client->followed.active_max + POD_LOGS_FETCHED_MAX;
     if (client->wake_fd < 0 || client->multi == NULL ||
         curl_multi_setopt(client->multi, CURLMOPT_MAXCONNECTS, kept) != CURLM_OK ||
         !keep_text(&source->kubeconfig, &client->kubeconfig) || !keep_text(&source->context, &client->context) ||

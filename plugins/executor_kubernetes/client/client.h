@@ -18,6 +18,7 @@ struct client_options {
     /* The last callback, from client_stop(). Stop all requests, watches and logs here. NULL: none. */
     void (*on_stop)(void *arg);
     void *arg;
+    unsigned followed_logs_max; /* 0: POD_LOGS_FOLLOWED_MAX */
 };
 
 /* [any thread] Starts the thread; uses no network. Credentials that cannot be read are no error here: requests wait

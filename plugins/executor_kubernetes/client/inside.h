@@ -19,7 +19,7 @@ struct request_lines {
 
 struct log_line {
     struct place waiting;
-    unsigned active_count;
+    unsigned active_count, active_max;
 };
 
 struct client {

@@ -44,9 +44,7 @@ static void start_stream(void *arg);
 
 static void give_turns(struct client *client, struct log_line *line)
 {
-    unsigned most = line == &client->followed ? POD_LOGS_FOLLOWED_MAX : POD_LOGS_FETCHED_MAX;
-
-    for (struct pod_log *log; line->active_count < most && (log = line_first(&line->waiting)) != NULL;) {
+    for (struct pod_log *log; line->active_count < line->active_max && (log = line_first(&line->waiting)) != NULL;) {
         line_leave(&log->place);
         log->turn = line;
         line->active_count++;

@@ -1,6 +1,6 @@
 /* The log of one container, from its beginning, each byte once. Thread: see client.h.
  *
- * POD_LOGS_FOLLOWED_MAX logs are live. Another one becomes live when a place is free, or is fetched after
+ * followed_logs_max logs are live. Another one becomes live when a place is free, or is fetched after
  * pod_log_finish(), POD_LOGS_FETCHED_MAX at once. A broken stream resumes behind the last byte. */
 #ifndef EXECUTOR_KUBERNETES_POD_LOG_H
 #define EXECUTOR_KUBERNETES_POD_LOG_H
@@ -10,7 +10,7 @@
 #include "client.h"
 
 enum {
-    POD_LOGS_FOLLOWED_MAX = 64,
+    POD_LOGS_FOLLOWED_MAX = 64, /* the default of followed_logs_max */
     POD_LOGS_FETCHED_MAX = 8,
     POD_LOG_TRIES = 4 /* after pod_log_finish(): refusals in a row until the log is lost */
 };

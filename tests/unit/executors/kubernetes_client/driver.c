@@ -148,7 +148,7 @@ static void on_stop(void *arg)
 
 int main(int count, char **words)
 {
-    struct client_options options = {.on_wake = on_wake, .on_stop = on_stop};
+    struct client_options options = {.on_wake = on_wake, .on_stop = on_stop, .followed_logs_max = 4};
     char line[1000];
 
     *(count == 3 ? &options.source.folder : &options.source.kubeconfig) = words[count - 1];

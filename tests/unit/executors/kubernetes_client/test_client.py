@@ -388,19 +388,20 @@ class Logs(Case):
         self.hears("end", "no route to host")
 
     def test_the_numbers_of_streams(self):
+        """The driver follows four logs."""
         def route(id):
             return f"/api/v1/namespaces/n/pods/{id}/log"
-        for id in range(74):
+        for id in range(14):
             self.do("log", id, str(id))
-        self.assertEqual({self.call(follow="true").route for _ in range(64)}, set(map(route, range(64))))
-        for id in range(65, 74):
+        self.assertEqual({self.call(follow="true").route for _ in range(4)}, set(map(route, range(4))))
+        for id in range(5, 14):
             self.do("finish", id)
         calls = [self.call(follow=None) for _ in range(8)]
         self.assert_no_further_call()
         calls[0].answer()
-        self.call(route(73), follow=None)
+        self.call(route(13), follow=None)
         self.do("stop", 3)
-        self.call(route(64), follow="true")
+        self.call(route(4), follow="true")
 
     def test_a_callback_stops_its_log(self):
         self.do("fetch", path="p", stops_at="data")
