@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/logging.h"
 #include "run/run_internal.h"
 
 enum { WAITS_SPACING_MS = 1000 };
@@ -29,7 +30,7 @@ bool detach_is_takeover(const struct open_run *run)
 bool detach_prepare(struct runner *runner, struct attempt *attempt, const struct open_run *run)
 {
     const struct run_attachment *attachment = &run->extras.attachment;
-    const int64_t now_ms = runner->config.clock->wall_ms(runner->config.clock->arg);
+    const int64_t now_ms = cluster_wall_ms(runner->cluster);
     struct detaching *d = attempt->detaching != NULL ? NULL : calloc(1, sizeof *d);
     if (d == NULL)
         return attempt->detaching != NULL;
@@ -160,9 +161,13 @@ void attempt_detach(struct runner *runner, struct attempt *attempt, enum reason 
 
 void detach_all(struct runner *runner, enum reason reason)
 {
+    const uint32_t before = runner->active;
     for (uint32_t i = 0; i < runner->attempts.capacity; i++)
         if (runner->attempts.slots[i] != NULL && runner->attempts.slots[i]->detaching != NULL)
             attempt_detach(runner, runner->attempts.slots[i], reason);
+    if (runner->active < before)
+        LOG_INFO("detached runs: their work continues, and a node will attach",
+                 LOG_U64("count", before - runner->active), LOG_STRING("reason", reason_name(reason)));
 }
 
 /* --- the end --- */

@@ -37,7 +37,7 @@ static void each_attempt(struct runner *runner, void (*end)(struct runner *runne
 
 static void cancel(struct runner *runner, struct attempt *attempt)
 {
-    if (!attempt->outlives_lease || attempt->detaching != NULL)
+    if (!attempt->outlives_lease)
         attempt_cancel(runner, attempt, REASON_NODE_LOSS);
     else if (dispatcher_take_back(attempt->dispatcher, attempt)) /* without a lease nothing starts */
         attempt_never_ran(runner, attempt, RUN_CANCELLED, REASON_NODE_LOSS, "");
@@ -53,6 +53,7 @@ void on_lease_end(uv_timer_t *timer)
         return;
     }
     runner->has_lease = false;
+    detach_all(runner, REASON_NODE_LOSS);
     if (runner->active > 0)
         LOG_ERROR("no leader has answered for almost the lease time: cancelling the runs on this node, except those "
                   "of jobs with on_lease_loss: continue; other nodes will run them",
