@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "call_note.h"
 #include "failing_malloc.h"
@@ -16,16 +17,26 @@ enum {
 
 /* Of the instance that exists; NULL: it does not use CHRONOS_LOOP. The thread of the case makes its callbacks. */
 static struct plugin_loop *loop;
+static struct executor *detaching; /* the same instance; NULL: it does not have CHRONOS_DETACH */
 
 /* Waits up to `ms`, or until it has made a callback. */
 static void turn_loop(int64_t ms)
 {
-    struct pollfd due = {.fd = plugin_loop_fd(loop), .events = POLLIN};
+    struct pollfd due = {.fd = loop != NULL ? plugin_loop_fd(loop) : -1, .events = POLLIN};
 
-    if (poll(&due, 1, (int)ms) > 0) {
+    for (uint64_t token; detaching != NULL && (token = runs_take_commit()) != 0;) {
+        plugin_thread = CHRONOS_THREAD_EXECUTOR;
+        detaching->detach->committed(detaching->self, token);
+    }
+    if (poll(&due, 1, detaching != NULL && ms > 1 ? 1 : (int)ms) > 0) {
         plugin_thread = CHRONOS_THREAD_EXECUTOR;
         plugin_loop_run(loop);
     }
+}
+
+static bool has_callbacks(void)
+{
+    return loop != NULL || detaching != NULL;
 }
 
 void pause_ms(int64_t ms)
@@ -33,10 +44,10 @@ void pause_ms(int64_t ms)
     struct timespec left = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
     int64_t until = monotonic_ms() + ms;
 
-    for (int64_t now = monotonic_ms(); loop != NULL && now < until; now = monotonic_ms()) {
+    for (int64_t now = monotonic_ms(); has_callbacks() && now < until; now = monotonic_ms()) {
         turn_loop(until - now);
     }
-    while (loop == NULL && nanosleep(&left, &left) != 0) {
+    while (!has_callbacks() && nanosleep(&left, &left) != 0) {
     }
 }
 
@@ -46,7 +57,7 @@ static bool wait_for_run(uint64_t token, int64_t timeout_ms, struct run_seen *re
     enum { LOOK_MS = 10 };
     int64_t until = monotonic_ms() + timeout_ms;
 
-    if (loop == NULL) {
+    if (!has_callbacks()) {
         return runs_wait(token, timeout_ms, ret);
     }
     while (!runs_wait(token, 0, ret) && runs_fault()[0] == '\0' && monotonic_ms() < until) {
@@ -137,12 +148,26 @@ static const struct chronos_run *cut(const struct kit *kit, struct chronos_run *
     return memcpy(kit->old_run_end - FIRST_SIZE, run, FIRST_SIZE);
 }
 
+enum { EXECUTION_ID_SIZE = 64 };
+
+/* Work that outlives the instance needs a name of its own, also among the processes of the cases. */
+static void name_run(struct chronos_run *run, uint64_t first_token, char out[EXECUTION_ID_SIZE])
+{
+    (void)snprintf(out, EXECUTION_ID_SIZE, "exec_check%ldx%llu", (long)getpid(), (unsigned long long)first_token);
+    run->execution_id = run->idempotency_key = out;
+    run->cluster_id = "check";
+}
+
 int32_t executor_try_start(struct executor *executor, enum kit_job place, uint64_t output_limit, uint64_t *ret_token)
 {
     uint64_t token = runs_add(output_limit);
 
     executor_check(executor);
     struct chronos_run run = job_run(&executor->jobs[place], token, output_limit);
+    char name[EXECUTION_ID_SIZE];
+    if (executor->detach != NULL) {
+        name_run(&run, token, name);
+    }
     const struct chronos_run *passed = cut(executor->kit, &run);
     executor->error = no_error();
     int64_t began = begin_call("start()", CHRONOS_THREAD_EXECUTOR);
@@ -179,6 +204,44 @@ void executor_cancel(struct executor *executor, uint64_t token, uint64_t grace_m
 
     executor->ops->cancel(executor->self, token, CHRONOS_CANCEL_USER, grace_ms);
     end_call(executor, "cancel()", began);
+}
+
+void executor_detach(struct executor *executor, uint64_t token)
+{
+    int64_t began = begin_call("detach()", CHRONOS_THREAD_EXECUTOR);
+
+    runs_give_up(token);
+    executor->detach->detach(executor->self, token);
+    end_call(executor, "detach()", began);
+}
+
+uint64_t executor_attach(struct executor *executor, enum kit_job place, uint64_t detached)
+{
+    const struct kit_handle handle = runs_look(detached).handle;
+    const uint64_t token = runs_add(OUTPUT_LIMIT);
+    struct chronos_run run = job_run(&executor->jobs[place], token, OUTPUT_LIMIT);
+    char name[EXECUTION_ID_SIZE];
+
+    name_run(&run, detached, name);
+    runs_set_handle(token, &handle);
+    executor->error = no_error();
+    int64_t began = begin_call("attach()", CHRONOS_THREAD_EXECUTOR);
+    int32_t status = executor->detach->attach(executor->self, &run, handle.version,
+                                              &(struct chronos_bytes){handle.data, handle.size}, &executor->error);
+    runs_started(token, status);
+    end_call(executor, "attach()", began);
+    KIT_EXPECT(executor->kit, status == CHRONOS_OK, "attach(): %s: %s", abi_status_name(status), executor->error.msg);
+    return token;
+}
+
+static void release_ended(struct executor *executor)
+{
+    for (uint64_t token; executor->detach != NULL && (token = runs_take_release()) != 0;) {
+        const struct kit_handle handle = runs_look(token).handle;
+        int64_t began = begin_call("release()", CHRONOS_THREAD_EXECUTOR);
+        executor->detach->release(executor->self, handle.version, &(struct chronos_bytes){handle.data, handle.size});
+        end_call(executor, "release()", began);
+    }
 }
 
 /* ---- Waiting ---- */
@@ -235,6 +298,20 @@ static bool is_accepted(struct executor *executor, enum kit_job place)
     return false;
 }
 
+static void find_detach(struct executor *executor)
+{
+    const struct chronos_component *component = executor->kit->component;
+    const struct chronos_detach *table =
+        component->get_extension != NULL ? component->get_extension(executor->self, CHRONOS_DETACH) : NULL;
+
+    KIT_EXPECT(executor->kit,
+               table == NULL || (CHRONOS_HAS(table, struct chronos_detach, release) && table->committed != NULL &&
+                                 table->attach != NULL && table->detach != NULL && table->release != NULL),
+               "the table of CHRONOS_DETACH lacks a function");
+    executor->detach = table;
+    detaching = table != NULL ? executor : NULL;
+}
+
 void executor_create(struct executor *executor, struct kit *kit, const struct chronos_host *host)
 {
     *executor = (struct executor){.kit = kit, .ops = kit->component->ops, .error = no_error()};
@@ -245,6 +322,7 @@ void executor_create(struct executor *executor, struct kit *kit, const struct ch
     KIT_EXPECT(kit, status == CHRONOS_OK, "create: %s: %s", abi_status_name(status), executor->error.msg);
     executor->host = host->data;
     loop = executor->host->extensions.loop;
+    find_detach(executor);
     for (int i = 0; i < KIT_JOBS; i++) {
         executor->has_job[i] = job_read(kit, (enum kit_job)i, &executor->jobs[i], executor->why[i]) &&
                                is_accepted(executor, (enum kit_job)i);
@@ -253,9 +331,11 @@ void executor_create(struct executor *executor, struct kit *kit, const struct ch
 
 void executor_destroy(struct executor *executor)
 {
+    release_ended(executor);
     pause_ms(SETTLE_MS);
     executor_check(executor);
     int64_t began = begin_call("destroy()", CHRONOS_THREAD_SETUP);
+    detaching = NULL;
     loop = NULL; /* no callback comes from here on */
     executor->kit->component->destroy(executor->self);
     plugin_extensions_deinit(&executor->host->extensions);

@@ -15,6 +15,7 @@ enum {
 struct executor {
     struct kit *kit;
     const struct chronos_executor_ops *ops;
+    const struct chronos_detach *detach; /* NULL: it has no such extension */
     void *self;
     struct kit_host *host;
     struct chronos_error error;
@@ -41,6 +42,9 @@ uint64_t executor_start(struct executor *executor, enum kit_job place, uint64_t 
 int32_t executor_try_start(struct executor *executor, enum kit_job place, uint64_t output_limit, uint64_t *ret_token);
 int32_t executor_validate(struct executor *executor, enum kit_job place);
 void executor_cancel(struct executor *executor, uint64_t token, uint64_t grace_ms);
+/* CHRONOS_DETACH. While a case waits, each commit() gets its answer; executor_destroy releases what has ended. */
+void executor_detach(struct executor *executor, uint64_t token);
+uint64_t executor_attach(struct executor *executor, enum kit_job place, uint64_t detached); /* returns the new token */
 /* Waits for the completion. `timeout_ms` grows with --timeout-factor. */
 struct run_seen executor_wait(struct executor *executor, uint64_t token, int64_t timeout_ms);
 /* Waits for a run of KIT_JOB_SUCCEEDS, which must succeed. */

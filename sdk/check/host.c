@@ -122,10 +122,29 @@ static void host_fail(const struct chronos_host *host, const struct chronos_erro
     host_of(host)->failed = true;
 }
 
+static int32_t host_commit(const struct chronos_host *host, uint64_t run_token, uint32_t version,
+                           const struct chronos_bytes *handle)
+{
+    (void)host;
+    return runs_commit(run_token, version, handle);
+}
+
+static int32_t host_waits(const struct chronos_host *host, uint64_t run_token, const char *why)
+{
+    (void)host;
+    (void)why;
+    return runs_waits(run_token);
+}
+
 static const void *host_get_extension(const struct chronos_host *host, const char *id)
 {
+    static const struct chronos_detach_host DETACH = {
+        .struct_size = sizeof(DETACH), .commit = host_commit, .waits = host_waits};
     struct kit_host *own = host_of(host);
 
+    if (own->has_extensions && id != NULL && strcmp(id, CHRONOS_DETACH) == 0) {
+        return &DETACH;
+    }
     if (own->has_extensions && own->extensions.clock == NULL &&
         plugin_extensions_init(&own->extensions, CHRONOS_KIND_EXECUTOR, &clock_system, &(struct error){0}) !=
             STATUS_OK) {

@@ -81,6 +81,7 @@ extern const struct kit_case CASES_EXECUTOR[];
 extern const struct kit_case CASES_EXECUTOR_CANCEL[];
 extern const struct kit_case CASES_EXECUTOR_OUTPUT[];
 extern const struct kit_case CASES_EXECUTOR_END[];
+extern const struct kit_case CASES_EXECUTOR_DETACH[];
 extern const struct kit_case CASES_STORAGE[];
 extern const struct kit_case CASES_STORAGE_RANDOM[];
 extern const struct kit_case CASES_STORAGE_FAULTS[];

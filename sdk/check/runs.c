@@ -18,6 +18,7 @@ struct run {
     uint64_t output_limit;
     enum phase phase;
     bool is_given_up;
+    bool is_commit_open, is_released;
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects everything below */
@@ -139,7 +140,79 @@ bool runs_wait(uint64_t token, int64_t timeout_ms, struct run_seen *ret)
     return ret->completions > 0;
 }
 
+/* ---- Handles ---- */
+
+uint64_t runs_take_commit(void)
+{
+    uint64_t token = 0;
+
+    (void)pthread_mutex_lock(&lock);
+    for (uint64_t i = 0; i < count && token == 0; i++) {
+        token = runs[i].is_commit_open && !runs[i].is_given_up ? i + 1 : 0;
+        runs[i].is_commit_open = false;
+    }
+    (void)pthread_mutex_unlock(&lock);
+    return token;
+}
+
+uint64_t runs_take_release(void)
+{
+    uint64_t token = 0;
+
+    (void)pthread_mutex_lock(&lock);
+    for (uint64_t i = 0; i < count && token == 0; i++) {
+        struct run *run = &runs[i];
+        if (run->seen.completions > 0 && run->seen.handle.size > 0 && !run->is_given_up && !run->is_released) {
+            run->is_released = true;
+            token = i + 1;
+        }
+    }
+    (void)pthread_mutex_unlock(&lock);
+    return token;
+}
+
+void runs_set_handle(uint64_t token, const struct kit_handle *handle)
+{
+    (void)pthread_mutex_lock(&lock);
+    runs[token - 1].seen.handle = *handle;
+    (void)pthread_mutex_unlock(&lock);
+}
+
+int32_t runs_commit(uint64_t token, uint32_t version, const struct chronos_bytes *handle)
+{
+    int32_t status = CHRONOS_NOTFOUND;
+
+    (void)pthread_mutex_lock(&lock);
+    struct run *run = find(token, "commit()");
+    if (handle == NULL || handle->data == NULL || handle->size == 0 || handle->size > CHRONOS_HANDLE_MAX) {
+        break_rule("commit(): a handle has 1 to %d bytes", (int)CHRONOS_HANDLE_MAX);
+        status = CHRONOS_INVALID;
+    } else if (run != NULL && run->seen.completions == 0 && !run->is_given_up) {
+        run->seen.handle = (struct kit_handle){.version = version, .size = (uint32_t)handle->size};
+        memcpy(run->seen.handle.data, handle->data, (size_t)handle->size);
+        run->is_commit_open = true;
+        status = CHRONOS_OK;
+    }
+    (void)pthread_mutex_unlock(&lock);
+    return status;
+}
+
+int32_t runs_waits(uint64_t token)
+{
+    (void)pthread_mutex_lock(&lock);
+    const struct run *run = find(token, "waits()");
+    const bool is_active = run != NULL && run->seen.completions == 0 && !run->is_given_up;
+    (void)pthread_mutex_unlock(&lock);
+    return is_active ? CHRONOS_OK : CHRONOS_NOTFOUND;
+}
+
 /* ---- Reports of the plugin ---- */
+
+static bool is_cause(const char *text)
+{
+    return text == NULL ||
+           (strlen(text) <= CHRONOS_CAUSE_MAX && text[strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789_")] == '\0');
+}
 
 static bool is_text(struct chronos_bytes bytes)
 {
@@ -172,6 +245,8 @@ static void check_result(const struct chronos_result *result)
     } else if (CHRONOS_HAS(result, struct chronos_result, n_attributes) && !are_outputs(result)) {
         break_rule("complete(): attributes need a name and a value each, without NUL, and at most %u bytes together",
                    CHRONOS_OUTPUTS_MAX);
+    } else if (CHRONOS_HAS(result, struct chronos_result, cause) && !is_cause(result->cause)) {
+        break_rule("complete(): a cause has at most %u of a-z, 0-9 and _", CHRONOS_CAUSE_MAX);
     }
 }
 

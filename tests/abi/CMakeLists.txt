@@ -15,7 +15,7 @@ function(abi_plugin name)
   add_dependencies(abi_fixtures abi_${name})
 endfunction()
 
-foreach(name executor_noop executor_careless executor_crash executor_slow_check executor_threadless storage_memory good_executor good_revision
+foreach(name executor_noop executor_careless executor_crash executor_detached executor_slow_check executor_threadless storage_memory good_executor good_revision
     bad_byte_order bad_component_size bad_create bad_descriptor bad_duplicate bad_empty bad_entry bad_feature
     bad_host_minor bad_id bad_id_reserved bad_id_taken bad_kind bad_kind_reserved bad_magic bad_major bad_name bad_ops bad_ops_reserved
     bad_ops_size bad_option bad_option_stride bad_plugin_size bad_reserved bad_revision bad_shorthand
@@ -49,5 +49,7 @@ if(TARGET chronos_plugin_check AND NOT CHRONOS_SANITIZE) # the simulators use it
   add_test(NAME conformance.two_entries COMMAND chronos_plugin_check --cases file.exports $<TARGET_FILE:abi_good_executor>)
   add_test(NAME conformance.threadless COMMAND chronos_plugin_check --strict --job [[{"command": "echo done"}]]
     --job [[{"command": "echo begun; trap : TERM; while :; do sleep 0.1; done"}]] $<TARGET_FILE:abi_executor_threadless>)
-  set_tests_properties(conformance.threadless PROPERTIES TIMEOUT 300)
+  add_test(NAME conformance.detached COMMAND chronos_plugin_check --strict --include "executor[.](run|cancel|detach)$" --job {}
+    --job [[{"stays": true}]] $<TARGET_FILE:abi_executor_detached>)
+  set_tests_properties(conformance.threadless conformance.detached PROPERTIES TIMEOUT 300)
 endif()
