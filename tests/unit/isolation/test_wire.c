@@ -59,6 +59,7 @@ static struct chronos_run sample_run(void)
                                 .fencing_number = UINT64_C(1) << 50,
                                 .team = "data",
                                 .group = "acme",
+                                .cluster_id = "c1",
                                 .places = 192,
                                 .job_id = "job_1",
                                 .job_name = "nightly",
@@ -108,6 +109,7 @@ static void test_run(void **state)
     assert_memory_equal(read.run.params[1].value.data, "with\0NUL", 9);
     assert_int_equal(read.run.n_context, 2);
     assert_string_equal(read.run.group, "acme");
+    assert_string_equal(read.run.cluster_id, "c1");
     assert_true(read.run.n_parameters == 1 && read.run.n_outputs == 1 && read.run.n_inserted == 1);
     assert_string_equal(read.run.parameters[0].value.data, "a job failed");
     assert_string_equal(read.run.outputs[0].key.data, "event");
