@@ -146,7 +146,7 @@ static void on_stop(void *arg)
 }
 
 struct engine *engine_start(const struct chronos_host *host, const struct credentials_source *source,
-                            const cJSON *namespaces)
+                            unsigned followed_logs_max, const cJSON *namespaces)
 {
     struct engine *engine = calloc(1, sizeof(*engine));
 
@@ -158,8 +158,11 @@ struct engine *engine_start(const struct chronos_host *host, const struct creden
     engine->namespaces = namespaces;
     engine->mailbox_end = &engine->mailbox;
     (void)pthread_mutex_init(&engine->lock, NULL);
-    engine->site.client = client_start(
-        &(struct client_options){.source = *source, .on_wake = on_wake, .on_stop = on_stop, .arg = engine});
+    engine->site.client = client_start(&(struct client_options){.source = *source,
+                                                                .followed_logs_max = followed_logs_max,
+                                                                .on_wake = on_wake,
+                                                                .on_stop = on_stop,
+                                                                .arg = engine});
     if (engine->site.client == NULL) {
         (void)pthread_mutex_destroy(&engine->lock);
         free(engine);

@@ -10,7 +10,7 @@ enum mail { MAIL_BEGIN = 1, MAIL_COMMITTED = 2, MAIL_CANCEL = 4, MAIL_DETACH = 8
 
 /* Borrows `namespaces`, which the sweep visits. NULL: out of memory or threads. */
 struct engine *engine_start(const struct chronos_host *host, const struct credentials_source *source,
-                            const cJSON *namespaces);
+                            unsigned followed_logs_max, const cJSON *namespaces);
 void engine_stop(struct engine *engine); /* leaves Kubernetes as it is, and frees the engine */
 
 struct site *engine_site(struct engine *engine);

@@ -187,9 +187,11 @@ static int32_t kubernetes_create(const struct chronos_host *host, void **self, s
         kubernetes_destroy(kubernetes);
         return CHRONOS_INVALID;
     }
+    int64_t followed_logs = 0;
+    (void)host->ops->config_int(host, "max_followed_logs", &followed_logs);
     (void)host->ops->config_int(host, "default_start_timeout", &kubernetes->start_timeout_ms);
     warn_of_credentials(host, &source);
-    kubernetes->engine = engine_start(host, &source, kubernetes->rules.all_namespaces);
+    kubernetes->engine = engine_start(host, &source, (unsigned)followed_logs, kubernetes->rules.all_namespaces);
     if (kubernetes->engine == NULL) {
         kubernetes_destroy(kubernetes);
         return plugin_error(err, CHRONOS_NOMEM, 0, "no thread for the Kubernetes executor");
@@ -234,6 +236,8 @@ static const struct chronos_option kubernetes_options[] = {
     {"teams", CHRONOS_OPTION_JSON, 0, NULL, NULL, "Own namespaces and service_accounts for the jobs of each team."},
     {"own_namespace", CHRONOS_OPTION_STRING, 0, NULL, "1..63", "Namespace of Chronos, in which jobs never run."},
     {"default_start_timeout", CHRONOS_OPTION_DURATION, 0, "10m", "1s..168h", "start_timeout of jobs that set none."},
+    {"max_followed_logs", CHRONOS_OPTION_INT, 0, "64", "1..10000",
+     "Logs that the node follows at once. It fetches the others at the end."},
     {"image", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..512", "The image, such as docker.io/library/alpine:3."},
     {"command", CHRONOS_OPTION_JSON, PER_JOB, NULL, NULL,
      "A text for /bin/sh -c, or a list instead of the image's entry point."},
