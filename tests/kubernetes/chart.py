@@ -46,10 +46,11 @@ def make_image(root):
     """As the Dockerfile's, but with busybox instead of Debian. Returns it as start_guest() takes it."""
     guest.add_busybox(root)
     shutil.copytree(BUILD / "lib/chronos/plugins", root / "usr/lib/chronos/plugins", ignore=shutil.ignore_patterns("*sql*", "*mqtt*", "*container*"))
+    shutil.copy(BUILD / "lib/chronos/chronos-plugin-host", root / "usr/lib/chronos")
     (root / "usr/bin").mkdir()
     for program in (BUILD / "bin/chronos", BUILD / "bin/chronosctl", shutil.which("tini")):
         shutil.copy(program, root / "usr/bin")
-    programs = [*(root / "usr/bin").iterdir(), *(root / "usr/lib/chronos/plugins").iterdir()]
+    programs = [*(root / "usr/bin").iterdir(), *(path for path in (root / "usr/lib/chronos").rglob("*") if path.is_file())]
     for library in set(re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", *programs], capture_output=True, text=True).stdout)):
         copy = root / library.lstrip("/")
         copy.parent.mkdir(parents=True, exist_ok=True)
@@ -147,7 +148,7 @@ class Installation:
     def call(self, method, path, body=None):
         answer = self.ask(method, path, body)
         assert answer.status < 300, f"{method} {path}: {answer}"
-        return answer.json
+        return answer.json if answer.body else None
 
     def run(self, name, **job):
         """Creates the job, runs it once, and returns the ended run."""

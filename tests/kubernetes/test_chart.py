@@ -3,6 +3,7 @@ import hashlib
 import re
 import secrets
 import shutil
+import socket
 import subprocess
 import time
 import unittest
@@ -218,7 +219,12 @@ class Chart(WithPods):
         self.assertNotIn(chronos.token, run["output"])
 
     def test_2_a_host_joins(self):
+        def is_forwarded():
+            with socket.socket() as probe:
+                probe.settimeout(10)
+                return probe.connect_ex((guest.ADDRESS, 31100)) == 0
         chronos = self.chronos
+        wait_for(is_forwarded, "kube-proxy to learn of the ready pods")
         wait_for(lambda: chronos.call("GET", "/host-key")["addresses"], "the address for agents")
         token = chronos.call("POST", "/host-tokens", {"name": "web", "names": "*"})["token"]
         with Agent("web-1").join(token).start():
@@ -282,8 +288,10 @@ class Chart(WithPods):
         chronos.cluster.patch("/api/v1/namespaces/chart/secrets/chronos-tls",
                               {"stringData": {file: (folder / file).read_text() for file in ("tls.crt", "tls.key")}})
         chronos.change_secret("chronos-tokens", "tokens", f"new:{hashlib.sha256(token.encode()).hexdigest()}\n")
-        for pod in chronos.ready().values():
-            wait_for(lambda pod=pod: chronos.request(pod, "GET", "/api/v1/jobs", token=token).status == 200, "the new token")
+        for name, pod in chronos.ready().items():
+            log = f"/api/v1/namespaces/chart/pods/{name}/log?tailLines=20"  # requests with an unknown token would be throttled
+            wait_for(lambda log=log: b"tokens reloaded" in chronos.cluster.request("GET", log).body, "the new tokens file")
+            self.assertEqual(chronos.request(pod, "GET", "/api/v1/jobs", token=token).status, 200)
             self.assertEqual(chronos.request(pod, "GET", "/api/v1/jobs").status, 401)
             wait_for(lambda pod=pod: expiry(pod) < time.time() + 31 * 86400, "the new certificate")
         chronos.token = token
