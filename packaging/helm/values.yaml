@@ -39,7 +39,7 @@ executor:
   createNamespaces: true
   # The level of Pod Security Admission in the namespaces that the chart creates: restricted, baseline or privileged.
   podSecurity: baseline
-  # Further keys of executors.kubernetes, such as start_timeout. With `kubeconfig`, the chart creates no namespace, Role or token.
+  # Further keys of executors.kubernetes, such as default_start_timeout. With `kubeconfig`, the chart creates no namespace, Role or token.
   options: {}
 
 # The executor `shell`, which runs commands inside the pods of Chronos. Commands for hosts need it too.

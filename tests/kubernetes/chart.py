@@ -34,8 +34,8 @@ def by_name(text):
     return {key(found): found for found in yaml.safe_load_all(text) if found}
 
 
-def template(values, check=True):
-    return helm("template", "chronos", CHART, "--namespace", "chronos", values={**OWN_SECRETS, **values}, check=check)
+def template(values, *flags, check=True):
+    return helm("template", "chronos", CHART, "--namespace", "chronos", *flags, values={**OWN_SECRETS, **values}, check=check)
 
 
 def render(**values):

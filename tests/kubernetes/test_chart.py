@@ -19,7 +19,7 @@ from harness import BUILD, ENDED, ROOT, instant, wait_for
 EXECUTOR = {"executor": {"namespaces": ["jobs"]}, "commands": {"enabled": False}}
 EVERYTHING = {
     "replicas": 5, "shutdownSeconds": 600, "commands": {"enabled": False},
-    "executor": {"namespaces": ["chart-a"], "serviceAccounts": ["default", "chart-a/reports"], "options": {"start_timeout": "2m"},
+    "executor": {"namespaces": ["chart-a"], "serviceAccounts": ["default", "chart-a/reports"], "options": {"default_start_timeout": "2m"},
                  "teams": {"web": {"namespaces": ["chart-b", "chart-a"], "serviceAccounts": ["web"]}}},
     "config": {"storage": {"executions_per_job": 1000000}, "executors": {"http": {"no_proxy": ", ".join(["some.example.org"] * 20)}}},
     "image": {"repository": "example.org/chronos", "tag": "7", "pullPolicy": "Always", "pullSecrets": ["registry"]},
@@ -96,6 +96,9 @@ class Templates(unittest.TestCase):
                 done = template(values, check=False)
                 self.assertNotEqual(done.returncode, 0)
                 self.assertIn(message, done.stderr)
+
+    def test_the_executor_refuses_an_old_kubernetes(self):
+        self.assertIn("needs Kubernetes 1.29", template(EXECUTOR, "--kube-version", "v1.28.9-eks-1", check=False).stderr)
 
     def test_commands_get_the_token_only_on_request(self):
         shared = render(executor=EXECUTOR["executor"], commands={"shareExecutorRights": True})

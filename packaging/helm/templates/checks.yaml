@@ -41,6 +41,10 @@
   {{- end }}
 {{- end }}
 
+{{- if and (include "chronos.roleNamespaces" .) (semverCompare "<1.29.0-0" .Capabilities.KubeVersion.Version) }}
+  {{- fail (printf "the executor needs Kubernetes 1.29 or newer, but this is %s" .Capabilities.KubeVersion.Version) }}
+{{- end }}
+
 {{- if include "chronos.jobNamespaces" . }}
   {{- if has .Release.Namespace (include "chronos.jobNamespaces" . | splitList " ") }}
     {{- fail (printf "jobs may not run in %s, the namespace of Chronos, where they could read its keys; change executor.namespaces or executor.teams" .Release.Namespace) }}
