@@ -75,6 +75,15 @@ Requires:       chronos-common = %{version}-%{release}
 The executor "container" of Chronos runs an image with Podman or Docker, keeps
 its output, and removes the container at the end.
 
+%package executor-kubernetes
+Summary:        Distributed cron: jobs that run in Kubernetes
+Group:          System Environment/Daemons
+Requires:       chronos-common = %{version}-%{release}
+
+%description executor-kubernetes
+The executor "kubernetes" of Chronos runs each attempt as a Kubernetes Job,
+and keeps its log and result.
+
 %package executor-mqtt
 Summary:        Distributed cron: jobs that send MQTT messages
 Group:          System Environment/Daemons
@@ -228,6 +237,10 @@ fi
 %files executor-container
 %license LICENSE
 /usr/lib/chronos/plugins/executor_container.so
+
+%files executor-kubernetes
+%license LICENSE
+/usr/lib/chronos/plugins/executor_kubernetes.so
 
 %files executor-mqtt
 %license LICENSE
