@@ -1,0 +1,317 @@
+"""The executor `kubernetes` against a real API server and its controllers. No pod runs: the tests write the status that a kubelet would."""
+import base64
+import json
+import signal
+import ssl
+
+import kube
+from harness import wait_for
+from cases import SECRET, Gate, RunCase, script, template
+
+RETRY = {"max_attempts": 2, "initial_interval": "100ms"}
+PLAIN = script("true")
+NOWHERE = {"nodeSelector": {"node": "none"}}
+
+
+class ApiCase(RunCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = kube.shared()
+        cls.cluster.start_controllers()
+
+    def set_status(self, pod, **status):
+        self.cluster.patch(kube.pod_path(pod) + "/status", {"status": status})
+
+    def set_state(self, pod, phase, **state):
+        self.set_status(pod, phase=phase, containerStatuses=[{"name": pod["spec"]["containers"][0]["name"], "image": kube.IMAGE, "imageID": "",
+                                                              "ready": False, "restartCount": 0, "state": state}])
+
+    def created_jobs(self, run):
+        """How many Kubernetes Jobs the API server has created under the name of the run's job."""
+        prefix = self.node.execution(run)["job_name"] + "-"
+        return sum(event["verb"] == "create" and event["responseStatus"]["code"] == 201 and event["objectRef"]["resource"] == "jobs"
+                   and event["objectRef"].get("name", "").startswith(prefix) for event in self.cluster.audit() if "objectRef" in event)
+
+
+class Objects(ApiCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.start_node({"objects": None, "strict": "restricted", "of-web": None, "own": None, "full": None}, own_namespace="own",
+                       service_accounts=["default", "objects/reports", "objects/absent"],
+                       teams={"web": {"namespaces": ["of-web"], "service_accounts": ["default"]}})
+        cls.cluster.service_account("objects", "reports")
+        cls.cluster.service_account("objects", "admin")
+        assert cls.node.put("/api/v1/teams/web", {"tags": {"team": "web"}}).status == 201
+
+    def refused(self, config, error, namespace=None, **fields):
+        """When the job is saved, or when it starts and then without a retry."""
+        answer = self.node.post("/api/v1/jobs", self.job(config, retry_policy=RETRY, **fields))
+        if answer.status != 201:
+            self.problem(answer, 422, "validation_failed", error)
+            return
+        self.ends(self.node.trigger(answer.json["id"])["id"], "failed", "refused", error, namespace, attempt=1)
+
+    def test_the_job_its_secret_and_its_pod(self):
+        run = self.start(script("true", env={"PASSWORD": "a ${var:PASSWORD}"}, resources={"limits": {"memory": "64Mi"}}), timeout="2h")
+        pod = self.pod(run)
+        (job,), (secret,) = self.objects("jobs", run), self.objects("secrets", run)
+        expected = {"backoffLimit": 0, "podReplacementPolicy": "Failed", "ttlSecondsAfterFinished": 7 * 86400, "suspend": False}
+        self.assertEqual({name: job["spec"].get(name) for name in expected}, expected)
+        self.assertTrue(7200 - 600 < job["spec"]["activeDeadlineSeconds"] <= 7200, job["spec"])
+        self.assertEqual((pod["spec"]["restartPolicy"], pod["spec"]["automountServiceAccountToken"]), ("Never", False))
+        self.assertEqual(pod["spec"]["containers"][0]["resources"]["limits"], {"memory": "64Mi"})
+        self.assertEqual([owner["uid"] for owner in secret["metadata"]["ownerReferences"]], [job["metadata"]["uid"]])
+        self.assertEqual([base64.b64decode(value).decode() for value in secret["data"].values()], [f"a {SECRET}"])
+        changes = [(event["verb"], event["objectRef"]["resource"]) for event in self.cluster.audit()
+                   if event.get("objectRef", {}).get("name") == job["metadata"]["name"] and event["verb"] != "get"]
+        self.assertEqual(changes[:2], [("create", "jobs"), ("create", "secrets")])
+        self.cluster.end_pod(pod)
+        found = self.ends(run, "success", exit_code=0)
+        self.assertNotIn("s3cret", json.dumps([job, pod, secret["metadata"], found, self.cluster.audit()]) + self.node.log())
+
+    def test_a_template_passes_through(self):
+        config = template(("main", "echo $(A)", {"env": [{"name": "A", "value": "1"}], "workingDir": "/tmp"}), serviceAccountName="reports",
+                          terminationGracePeriodSeconds=1234567, securityContext={"runAsUser": 2147483647}, **NOWHERE,
+                          volumes=[{"name": "v", "emptyDir": {}}], restartPolicy="OnFailure")
+        config["pod_template"]["metadata"] = {"labels": {"app": "a"}, "annotations": {"note": "ä \"b\"\n"}}
+        run = self.start(config)
+        pod, given = self.pod(run), config["pod_template"]
+        for name in ("serviceAccountName", "terminationGracePeriodSeconds", "securityContext", "nodeSelector"):
+            self.assertEqual(pod["spec"][name], given["spec"][name])
+        main = pod["spec"]["containers"][0]
+        self.assertEqual((main["command"][2], main["workingDir"], pod["spec"]["restartPolicy"]), ("echo $(A)", "/tmp", "Never"))
+        self.assertIn({"name": "A", "value": "1"}, main["env"])
+        self.assertEqual((pod["metadata"]["labels"]["app"], pod["metadata"]["annotations"]["note"]), ("a", "ä \"b\"\n"))
+        self.cluster.end_pod(pod)
+        self.ends(run, "success")
+
+    def test_the_lists_of_the_node(self):
+        self.refused({**PLAIN, "namespace": "kube-system"}, "kube-system", "kube-system")
+        self.refused({**PLAIN, "namespace": "own"}, "own", "own")
+        self.refused({**PLAIN, "service_account": "admin"}, "admin")
+        self.refused({**PLAIN, "namespace": "strict", "service_account": "reports"}, "reports", "strict")
+        self.refused(template(("a", "true"), serviceAccountName="admin"), "admin")
+        self.refused(template(("a", "true"), serviceAccount="admin"), "admin")  # the older name of that field
+
+    def test_a_team_has_its_own_lists(self):
+        self.refused({**PLAIN, "namespace": "objects"}, "objects", tags={"team": "web"})
+        run = self.start(PLAIN, tags={"team": "web"})
+        self.cluster.end_pod(self.pod(run, "of-web"))
+        self.ends(run, "success", namespace="of-web")
+
+    def test_a_secret_stands_only_in_env(self):
+        for config in (script("echo ${var:PASSWORD}"), script(["echo", "${var:PASSWORD}"]), {"image": "${var:PASSWORD}"},
+                       template(("a", "echo ${var:PASSWORD}"))):
+            with self.subTest(config):
+                self.assertEqual(self.node.post("/api/v1/jobs", self.job(config)).status, 422)
+
+    def test_pod_security(self):
+        run = self.start({**PLAIN, "namespace": "strict"})
+        self.cluster.end_pod(self.pod(run, "strict"))
+        self.ends(run, "success", namespace="strict")
+        self.refused({**template(("a", "true"), hostPID=True), "namespace": "strict"}, "PodSecurity", "strict")
+
+    def test_what_the_api_server_refuses(self):
+        self.refused(template(("a", "true", {"resources": {"limits": {"memory": "much"}}})), "quantities")
+        self.refused(template(("a", "true", {"volumeMounts": [{"name": "missing", "mountPath": "/m"}]})), "missing")
+        self.refused(template(("a", "true"), nodeSelektor={}), "nodeSelektor")
+
+    def test_a_retry_is_a_new_job(self):
+        run = self.start(PLAIN, retry_policy=RETRY)
+        self.cluster.end_pod(self.pod(run), 3)
+        self.cluster.end_pod(self.pod(run, attempt=2), 137, reason="OOMKilled")
+        self.ends(run, "failed", "out_of_memory", exit_code=137, attempt=2)
+        self.assertEqual(self.created_jobs(run), 2)
+
+    def test_a_deleted_job_is_lost_and_not_created_again(self):
+        for policy in ("Background", "Foreground"):
+            with self.subTest(policy):
+                run = self.start(PLAIN, on_node_loss="fail")
+                self.pod(run)
+                self.cluster.delete(self.job_path(run), propagationPolicy=policy)
+                self.ends(run, "lost", "job_missing")
+                self.assertEqual(self.created_jobs(run), 1)
+
+    def test_a_deleted_pod(self):
+        run = self.start(PLAIN)
+        self.cluster.delete(kube.pod_path(self.pod(run)))
+        self.ends(run, "failed", "pod_deleted")
+
+    def test_eviction_by_the_kubelet(self):
+        run = self.start(PLAIN)
+        self.set_status(self.pod(run), phase="Failed", reason="Evicted", message="The node was low on resource: memory.")
+        self.ends(run, "failed", "evicted", "low on resource")
+
+    @kube.long
+    def test_a_second_pod(self):
+        run = self.start(PLAIN, retry_policy=RETRY)
+        pod = self.pod(run)
+        self.cluster.stop("kube-controller-manager")  # it would delete one of the two before the executor can see both
+        try:
+            metadata = {name: pod["metadata"][name] for name in ("namespace", "labels", "ownerReferences", "generateName")}
+            self.cluster.create({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": pod["spec"]})
+            self.while_open(run, lambda _: "deletionTimestamp" in self.objects("jobs", run)[0]["metadata"], "deletion")
+        finally:
+            self.cluster.start_controllers()
+        self.ends(run, "failed", "second_pod", attempt=1)
+
+    def test_outputs_that_may_be_cut(self):
+        run = self.start(PLAIN, outputs=["file"])
+        self.cluster.end_pod(self.pod(run), message="file=" + "x" * 4091)
+        self.ends(run, "failed", "bad_outputs")
+
+    def test_a_cancelled_attempt_ends_when_its_pod_is_gone(self):
+        run = self.start(PLAIN)
+        pod = self.pod(run)
+        self.cluster.patch(kube.pod_path(pod), {"metadata": {"finalizers": ["example.com/hold"]}})
+        self.cancel(run)
+        self.waits(run, "the pod is being deleted")
+        self.cluster.patch(kube.pod_path(pod), {"metadata": {"finalizers": None}})
+        self.ends(run, "cancelled")
+
+    def test_it_waits_for_quota(self):
+        quota = self.cluster.create({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "q", "namespace": "full"},
+                                     "spec": {"hard": {"pods": "0"}}})
+        path = kube.path_of(quota) + "/q"
+        wait_for(lambda: self.cluster.get(path)["status"].get("used"), "the quota to be in force")
+        run = self.start({**PLAIN, "namespace": "full"})
+        self.waits(run, "Kubernetes has not created the pod", "exceeded quota")
+        self.cluster.delete(path)
+        self.cluster.end_pod(self.pod(run, "full"))
+        self.ends(run, "success", namespace="full")
+
+    @kube.long
+    def test_it_waits_for_its_service_account(self):
+        run = self.start({**PLAIN, "service_account": "absent"})
+        self.waits(run, "Kubernetes has not created the pod", "absent")
+        self.cancel(run)
+        self.ends(run, "cancelled")
+
+    @kube.long
+    def test_it_waits_for_a_node_and_an_image(self):
+        self.cluster.start_scheduler()
+        run = self.start(PLAIN)
+        self.waits(run, "no Kubernetes node takes the pod", "no nodes available")
+        pod = self.pod(run)
+        self.cluster.call("POST", kube.pod_path(pod) + "/binding", {"metadata": {"name": pod["metadata"]["name"]}, "target": {"name": "unknown"}})
+        self.set_state(pod, "Pending", waiting={"reason": "ImagePullBackOff", "message": "Back-off pulling image"})
+        self.waits(run, "the image cannot be pulled", "ImagePullBackOff")
+        self.cluster.end_pod(pod)
+        self.ends(run, "success")
+
+    def test_start_timeout(self):
+        self.ends(self.start({**PLAIN, "start_timeout": "1s"}), "failed", "start_timeout")
+
+    def test_timeout(self):
+        self.ends(self.start(PLAIN, timeout="2s"), "timeout")
+
+    @kube.long
+    def test_a_lost_log_is_marked(self):
+        """The pod's node is unknown to the API server, which therefore cannot ask it for the log."""
+        run = self.start(template(("a", "true"), nodeName="unknown"))
+        self.cluster.end_pod(self.pod(run), containerID="containerd://1", startedAt="2026-01-01T00:00:00Z")
+        self.ends(run, "success", output_lost=True)
+        self.assertIn("[chronos: log lost", self.output(run))
+
+
+@kube.long
+class Restarts(ApiCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.start_node({"restarts": None})
+
+    def hold(self, operation, group, resource):
+        """An admission webhook that holds such requests in the namespace at a gate."""
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(self.cluster.ca_file, self.cluster.work / "tls.key")
+
+        def allow(body):
+            review = json.loads(body)
+            review["response"] = {"uid": review.pop("request")["uid"], "allowed": True}
+            return json.dumps(review).encode()
+        gate = self.enterContext(Gate(tls, allow))
+        hook = {"name": "hold.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"], "timeoutSeconds": 30,
+                "clientConfig": {"url": f"https://{gate.address}/", "caBundle": base64.b64encode(self.cluster.ca_file.read_bytes()).decode()},
+                "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": self.namespace}},
+                "rules": [{"operations": [operation], "apiGroups": [group], "apiVersions": ["v1"], "resources": [resource]},
+                          {"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["podtemplates"]}]}
+        document = self.cluster.create({"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
+                                        "metadata": {"generateName": "hold-"}, "webhooks": [hook]})
+        self.addCleanup(self.cluster.delete, f"{kube.path_of(document)}/{document['metadata']['name']}")
+        gate.open()
+        probe = {"metadata": {"name": "probe"}, "template": template(("a", "true"))["pod_template"]}
+        wait_for(lambda: self.cluster.call("POST", f"/api/v1/namespaces/{self.namespace}/podtemplates?dryRun=All", probe) and gate.arrivals,
+                 "the webhook to be in force")
+        gate.is_open.clear()
+        gate.arrivals.clear()
+        return gate
+
+    def dies_after(self, request, has_happened):
+        """The API server carries out the request, and the node dies before it reads the answer."""
+        gate = self.hold(*request)
+        run = self.start(script("true", env={"A": "${var:PASSWORD}"}), on_node_loss="fail")
+        gate.reached()
+        self.node.process.send_signal(signal.SIGSTOP)
+        try:
+            gate.open()
+            wait_for(lambda: has_happened(run), "the request to take effect")
+        finally:
+            self.node.kill9()
+            self.node.start()
+        pod = self.pod(run)
+        self.assertEqual([len(self.objects(kind, run)) for kind in ("jobs", "secrets", "pods")], [1, 1, 1])
+        self.cluster.end_pod(pod, 7)
+        self.ends(run, "failed", exit_code=7, attempt=1)
+        self.assertEqual(self.created_jobs(run), 1)
+
+    def test_the_node_dies_after_creating_the_job(self):
+        self.dies_after(("CREATE", "batch", "jobs"), lambda run: [job for job in self.objects("jobs", run) if job["spec"]["suspend"]])
+
+    def test_the_node_dies_after_creating_the_secret(self):
+        self.dies_after(("CREATE", "", "secrets"), lambda run: self.objects("secrets", run))
+
+    def test_the_node_dies_after_resuming_the_job(self):
+        self.dies_after(("UPDATE", "batch", "jobs"), lambda run: self.objects("pods", run))
+
+    def test_changes_while_no_node_runs(self):
+        ended, deleted, replaced, podless = runs = [self.start(PLAIN, on_node_loss="fail") for _ in range(4)]
+        pods = {run: self.pod(run) for run in runs}
+        self.assertEqual(self.node.stop(), 0)
+        try:
+            self.cluster.end_pod(pods[ended], 9)
+            self.cluster.delete(kube.pod_path(pods[podless]))
+            self.cluster.delete(self.job_path(deleted))
+            path = self.job_path(replaced)
+            self.cluster.delete(path)
+            other = self.cluster.create({"apiVersion": "batch/v1", "kind": "Job",
+                                         "metadata": {"name": path.rpartition("/")[2], "namespace": self.namespace},
+                                         "spec": {"suspend": True, "template": template(("a", "true"), restartPolicy="Never")["pod_template"]}})
+            for run in (deleted, replaced, podless):
+                wait_for(lambda: not self.objects("pods", run), "the pod to be gone")
+        finally:
+            self.node.start()
+        self.ends(ended, "failed", exit_code=9, attempt=1)
+        self.ends(podless, "failed", "pod_deleted")
+        for run in (deleted, replaced):
+            self.ends(run, "lost", "job_missing")
+        found = self.cluster.get(path)
+        self.assertEqual((found["metadata"]["uid"], found["metadata"].get("deletionTimestamp"), found["spec"]["suspend"]),
+                         (other["metadata"]["uid"], None, True))
+        self.cluster.delete(path)
+
+    def test_the_job_ends_without_chronos(self):
+        run = self.start(PLAIN, timeout="20s")
+        self.pod(run)
+        path = self.job_path(run)
+        self.node.kill9()
+        try:
+            wait_for(lambda: "DeadlineExceeded" in json.dumps(self.cluster.get(path)["status"]), "Kubernetes to end the Job")
+        finally:
+            self.node.start()
+        self.ends(run, "timeout", attempt=1)
+
+
+if __name__ == "__main__":
+    kube.main()
