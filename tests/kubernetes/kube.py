@@ -284,11 +284,12 @@ def install():
     if os.geteuid() != 0:
         skip("only root can make its network namespace")
     done = subprocess.run(["sh", HERE / "install.sh"], capture_output=True, text=True)
+    if done.returncode == SKIPPED:
+        *details, reason = done.stderr.splitlines()
+        sys.stderr.writelines(line + "\n" for line in details)
+        skip(reason)
     if done.returncode != 0:
-        print(done.stderr, end="", file=sys.stderr)
-        if done.returncode == SKIPPED:
-            skip(done.stderr.splitlines()[-1])
-        sys.exit(1)
+        sys.exit(done.stderr)
     return done.stdout.strip()
 
 
