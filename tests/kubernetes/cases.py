@@ -157,7 +157,8 @@ class RunCase(TestCase):
         """Checks the result, and that nothing of the run stays in Kubernetes. Returns the run's JSON."""
         found = self.while_open(run, lambda found: found["status"] in ENDED and found, "end")
         expected = {"status": status, "cause": cause, "waiting_for": None, "detached": None, **fields}
-        self.assertEqual({name: found.get(name) for name in expected}, expected, found)
+        seen = {**found, "attempt": len(found["attempts"])}
+        self.assertEqual({name: seen.get(name) for name in expected}, expected, found)
         self.assertIn(error, found.get("error") or "", found)
         for kind in ("jobs", "pods", "secrets"):
             wait_for(lambda: not self.objects(kind, run, namespace), f"the {kind} of the run to be deleted")

@@ -45,12 +45,8 @@ class Objects(ApiCase):
         assert cls.node.put("/api/v1/teams/web", {"tags": {"team": "web"}}).status == 201
 
     def refused(self, config, error, namespace=None, **fields):
-        """When the job is saved, or when it starts and then without a retry."""
-        answer = self.node.post("/api/v1/jobs", self.job(config, retry_policy=RETRY, **fields))
-        if answer.status != 201:
-            self.problem(answer, 422, "validation_failed", error)
-            return
-        self.ends(self.node.trigger(answer.json["id"])["id"], "failed", "refused", error, namespace, attempt=1)
+        run = self.start(config, retry_policy=RETRY, **fields)
+        return self.ends(run, "failed", "refused", error, namespace, attempt=1)
 
     def test_the_job_its_secret_and_its_pod(self):
         run = self.start(script("true", env={"PASSWORD": "a ${var:PASSWORD}"}, resources={"limits": {"memory": "64Mi"}}), timeout="2h")
@@ -101,10 +97,10 @@ class Objects(ApiCase):
         self.ends(run, "success", namespace="of-web")
 
     def test_a_secret_stands_only_in_env(self):
-        for config in (script("echo ${var:PASSWORD}"), script(["echo", "${var:PASSWORD}"]), {"image": "${var:PASSWORD}"},
-                       template(("a", "echo ${var:PASSWORD}"))):
+        for config in (script("echo ${var:PASSWORD}"), script(["echo", "${var:PASSWORD}"]), template(("a", "echo ${var:PASSWORD}"))):
             with self.subTest(config):
                 self.assertEqual(self.node.post("/api/v1/jobs", self.job(config)).status, 422)
+        self.assertNotIn("s3cret", json.dumps(self.refused({"image": "${var:PASSWORD}"}, "secret")))
 
     def test_pod_security(self):
         run = self.start({**PLAIN, "namespace": "strict"})
@@ -127,7 +123,7 @@ class Objects(ApiCase):
     def test_a_deleted_job_is_lost_and_not_created_again(self):
         for policy in ("Background", "Foreground"):
             with self.subTest(policy):
-                run = self.start(PLAIN, on_node_loss="fail")
+                run = self.start(PLAIN, retry_policy=RETRY)
                 self.pod(run)
                 self.cluster.delete(self.job_path(run), propagationPolicy=policy)
                 self.ends(run, "lost", "job_missing")
@@ -208,8 +204,7 @@ class Objects(ApiCase):
 
     @kube.long
     def test_a_lost_log_is_marked(self):
-        """The pod's node is unknown to the API server, which therefore cannot ask it for the log."""
-        run = self.start(template(("a", "true"), nodeName="unknown"))
+        run = self.start(template(("a", "true"), nodeName="unknown"))  # the API server cannot ask that node for the log
         self.cluster.end_pod(self.pod(run), containerID="containerd://1", startedAt="2026-01-01T00:00:00Z")
         self.ends(run, "success", output_lost=True)
         self.assertIn("[chronos: log lost", self.output(run))

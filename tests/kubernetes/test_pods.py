@@ -134,7 +134,7 @@ class Pods(PodCase):
 
     @kube.long
     def test_a_deleted_job(self):
-        run = self.running(on_node_loss="fail")
+        run = self.running()
         self.cluster.delete(self.job_path(run))
         self.ends(run, "lost", "job_missing")
 
@@ -211,7 +211,7 @@ class Pods(PodCase):
     @kube.long
     def test_z_the_node_dies(self):
         """The last case, since the guest does not come back."""
-        lost, cancelled = self.running(on_node_loss="fail"), self.running()
+        lost, cancelled = self.running(), self.running()
         self.cluster.stop("guest")
         self.cancel(cancelled)
         self.waits(cancelled, "the pod is being deleted")
