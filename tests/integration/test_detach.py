@@ -203,12 +203,14 @@ class ThreeNodes(DetachCase):
             locked = self.on_leader(cluster, "locked", locks=["db"], timeout="1h")
             late, ended = self.on_leader(cluster, "late", "stubborn", timeout="3s"), self.on_leader(cluster, "ended")
             cancelled, held = self.on_leader(cluster, "cancelled"), self.on_leader(cluster, "held", "hold")
+            failed = self.on_leader(cluster, "failed-in-time", "stubborn", timeout="3s")
             waiting = Work(self, first, "waiting", locks=["db"])
             locked.put("output", "one\n")
             wait_for(lambda: locked.output(first) == "begun\none\n", "live output")
             began = first.execution(locked.run)["started_at"]
             first.kill9()
             ended.put("result", "0")
+            failed.put("result", "3")
             held.remove("hold")
             late.remove("stubborn")
             second = cluster.settle()
@@ -219,6 +221,7 @@ class ThreeNodes(DetachCase):
             self.assertNotEqual(start["fencing"], "0")
             self.assertLess(int(attach["left_ms"]), int(start["left_ms"]) - 1000)
             self.assertEqual([second.ended(work.run)["status"] for work in (late, ended, cancelled)], ["timeout", "success", "cancelled"])
+            self.assertEqual(second.ended(failed.run)["status"], "failed")  # although nobody saw it before the timeout
             self.assertEqual(cancelled.called("cancel")["reason"], CANCEL_USER)
             self.finish(second, held, starts=2)
 

@@ -434,6 +434,29 @@ static void test_complete_misbehaviour(void **state)
     assert_int_equal(host->ops->complete(host, 6, &result), CHRONOS_NOTFOUND);
 }
 
+static int32_t on_commit(void *arg, uint64_t run_token, uint32_t version, struct bytes handle)
+{
+    struct record *record = arg;
+    snprintf(record->output, sizeof record->output, "%llu %u %zu", (unsigned long long)run_token, version, handle.size);
+    return record->answer;
+}
+
+static void test_size_of_a_handle(void **state)
+{
+    static const char data[CHRONOS_HANDLE_MAX + 1];
+    struct bench *bench = *state;
+    bench->sink.commit = on_commit;
+    const struct chronos_host *host = host_of(bench);
+    const struct chronos_detach_host *table = host->ops->get_extension(host, CHRONOS_DETACH);
+    assert_int_equal(table->commit(host, 5, 2, NULL), CHRONOS_INVALID);
+    assert_int_equal(table->commit(host, 5, 2, &(struct chronos_bytes){data, 0}), CHRONOS_INVALID);
+    assert_int_equal(table->commit(host, 5, 2, &(struct chronos_bytes){data, sizeof data}), CHRONOS_INVALID);
+    expect_log(bench, "commit() was called with an empty or too large handle");
+    assert_string_equal(bench->record.output, "");
+    assert_int_equal(table->commit(host, 5, 2, &(struct chronos_bytes){data, CHRONOS_HANDLE_MAX}), CHRONOS_OK);
+    assert_string_equal(bench->record.output, "5 2 1024");
+}
+
 static void test_output(void **state)
 {
     struct bench *bench = *state;
@@ -697,6 +720,7 @@ int main(void)
         CASE(test_complete),
         CASE(test_complete_longer),
         CASE(test_complete_misbehaviour),
+        CASE(test_size_of_a_handle),
         CASE(test_output),
         CASE(test_storage_runs_nothing),
         CASE(test_memory),
