@@ -89,7 +89,7 @@ class Migrated(CtlCase):
             self.assertEqual(cron_jobs.started(job["config"]["pod_template"]["spec"]["containers"][0]), cron_jobs.started(main), SEED)
 
     def test_rights(self):
-        manifests = cron_jobs.documents(cron_jobs.cron_job(name, {"image": "tools"}) for name in "ab")
+        manifests = cron_jobs.documents(cron_jobs.cron_job(name, {"name": "main", "image": "tools"}) for name in "ab")
         page = (Path(__file__).parents[2] / "docs/reference/kubernetes.md").read_text()
         rights = self.out("migrate", "kubernetes", "--rights", "chronos/node", "-", stdin=manifests)
         self.assertEqual(rights.count(re.search(r"^rules:\n(  .*\n)+", page, re.M)[0] + "---"), 1, rights)

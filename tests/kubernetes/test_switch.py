@@ -2,14 +2,17 @@
 import kube
 
 import json
+import random
 import re
 import subprocess
 import time
 from datetime import datetime, timezone
+from pathlib import Path
 
 import yaml
 
-from cases import RunCase, await_level
+import cron_jobs
+from cases import RunCase, await_level, settings
 from ctl import CTL, CtlCase, DONE, NOT_FOUND, REFUSED
 from harness import Node, wait_for
 
@@ -41,9 +44,9 @@ class Switch(CtlCase):
         manifests = self.cluster.run("kubectl", "get", "cronjobs", "-n", self.space, "-o", "yaml").stdout
         self.out("job", "apply", "-f", "-", stdin=self.out("migrate", "kubernetes", "-", *flags, stdin=manifests))
 
-    def suspend(self, *words, code=DONE, kubeconfig=None):
+    def suspend(self, *words, code=DONE, kubeconfig=None, tools=None):
         """The result for each CronJob."""
-        environment = {"PATH": str(self.cluster.tools), "HOME": str(self.cluster.work), "KUBECONFIG": str(kubeconfig or self.cluster.admin_kubeconfig)}
+        environment = {"PATH": str(tools or self.cluster.tools), "HOME": str(self.cluster.work), "KUBECONFIG": str(kubeconfig or self.cluster.admin_kubeconfig)}
         out = self.out("migrate", "suspend", "--namespace", self.space, "-o", "json", *words, code=code, environment=environment)
         return {row["cronjob"].split("/")[1]: row["result"] for row in json.loads(out)["cronjobs"]}
 
@@ -112,6 +115,23 @@ class Switch(CtlCase):
         self.move()
         self.cluster.patch(f"{self.path}/both/status", {"status": {"lastScheduleTime": text_of(time.time() + 60)}})
         self.assertIn("both have run", self.suspend("both")["both"])
+        self.add("late", "0 0 1 1 *", concurrencyPolicy="Forbid", startingDeadlineSeconds=10)
+        self.move()
+        self.cluster.patch(f"{self.path}/late/status", {"status": {"lastScheduleTime": "2020-01-01T00:00:00Z"}})
+        self.assertEqual(self.suspend("late", "--kube-context", "c"), {"late": "suspended"})  # it did not exist in 2021
+
+    def test_a_change_between_read_and_write(self):
+        for name in "touched", "stopped":
+            self.add(name)
+        self.move()
+        wrapper = Path(self.file("kubectl", f'''#!/bin/sh
+            real={self.cluster.tools}/kubectl
+            if [ "$1 $3" = "patch touched" ]; then $real label -n {self.space} cronjob touched a=b >&2; fi
+            if [ "$1 $3" = "patch stopped" ]; then $real patch -n {self.space} cronjob stopped -p '{{"spec": {{"suspend": true}}}}' >&2; fi
+            exec $real "$@"'''))
+        wrapper.chmod(0o755)
+        self.assertEqual(self.suspend(tools=wrapper.parent), {"touched": "suspended", "stopped": "was suspended before"})
+        self.assertEqual(self.suspended(), {"touched": True, "stopped": False})
 
     def test_each_due_time_runs_once(self):
         """The real controller has the first minute, Chronos the second, and the controller the third."""
@@ -132,6 +152,20 @@ class Switch(CtlCase):
         self.assertIn(f"after {text_of(first + 60)[:-1]}", self.suspend("--undo")["a"])
         wait_for(lambda: first + 120 in of_kubernetes(), "the third due time")
         self.assertEqual((of_kubernetes(), of_chronos()), ([first, first + 120], [first + 60]))
+
+
+class Templates(RunCase):
+    def test_a_node_accepts_what_comes_of_odd_values(self):
+        chance = random.Random(1)
+        manifests = [cron_jobs.damaged(chance, cron_jobs.cron_job(f"j{i}", cron_jobs.container(chance, ["run"]))) for i in range(500)]
+        manifests.append(cron_jobs.cron_job("banner", {"name": "a", "image": "i", "args": ["echo ********** x"], "env": [{"name": "A", "value": "a ********"}]}))
+        jobs = subprocess.run([CTL, "migrate", "kubernetes", "--form", "pod", "-o", "json", "-"], input=cron_jobs.documents(manifests),
+                              capture_output=True, text=True).stdout
+        with Node(settings(kube.shared(), {"templates": None})) as node:
+            await_level(node)
+            answers = [node.post("/api/v1/jobs", job) for job in json.loads(jobs)["jobs"]]
+        self.assertGreater(len(answers), 300)
+        self.assertEqual({json.dumps(answer.json.get("errors") or answer.json) for answer in answers if answer.status != 201}, set())
 
 
 class WholePod(RunCase):
@@ -162,9 +196,9 @@ class WholePod(RunCase):
         manifests = kubectl("get", "cronjobs", "-o", "yaml")
         kubectl("apply", "-f", "-", input=ctl("migrate", "kubernetes", "-", "--rights", "default/migrated-node", stdin=manifests))
         jobs = ctl("migrate", "kubernetes", "-", stdin=manifests)
-        settings = yaml.safe_load(re.search("executors: .*", jobs)[0])
-        settings["executors"]["kubernetes"]["kubeconfig"] = str(self.cluster.kubeconfig("migrated", {"token": self.cluster.token("default", "migrated-node")}))
-        self.node = self.enterContext(Node(yaml.safe_dump(settings)))
+        printed = yaml.safe_load(re.search("executors: .*", jobs)[0])
+        printed["executors"]["kubernetes"]["kubeconfig"] = str(self.cluster.kubeconfig("migrated", {"token": self.cluster.token("default", "migrated-node")}))
+        self.node = self.enterContext(Node(yaml.safe_dump(printed)))
         await_level(self.node)
         ctl("--server", f"127.0.0.1:{self.node.port}", "job", "apply", "-f", "-", stdin=jobs)
         self.assertTrue(self.node.get("/api/v1/jobs/report").json["enabled"], jobs)

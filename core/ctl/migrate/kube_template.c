@@ -7,6 +7,7 @@
 #include "base/secret_reference.h"
 #include "base/value_reference.h"
 #include "ctl/migrate/source.h"
+#include "ctl/terminal/show.h"
 #include "yaml/shown.h"
 
 enum { DEPTH_MAX = YAML_DEPTH_MAX - 4 }; /* above it in an exported file: the file, jobs, the job, config */
@@ -95,6 +96,8 @@ static bool is_usable(struct copy *copy, const cJSON *value)
                        value->valuestring);
     else if (secret_text_has_reference(key) || value_reference_is_in((struct bytes){key, strlen(key)}))
         disable(copy, "is left out: Chronos refuses a reference in a name");
+    else if (cJSON_IsString(value) && strcmp(value->valuestring, "********") == 0)
+        disable(copy, "is left out: in a job, ******** stands for a stored secret");
     else
         return !cJSON_IsNull(value) || value->string == NULL; /* Kubernetes reads null as a missing member */
     return false;
@@ -157,11 +160,41 @@ static void remark_differences(const cJSON *pod, struct buffer *remarks)
             return buffer_append_string(remarks, MIGRATE_DISABLED "a container has no image");
 }
 
+static bool is_missing_or(const cJSON *value, cJSON_bool (*has_type)(const cJSON *))
+{
+    return value == NULL || has_type(value);
+}
+
+static bool are_containers(const cJSON *list)
+{
+    const cJSON *one;
+    cJSON_ArrayForEach(one, list) {
+        const char *name = member_string(one, "name");
+        if (name == NULL || !kube_is_name(name, strlen(name), false) ||
+            !is_missing_or(source_peek(one, "env"), cJSON_IsArray))
+            return false;
+    }
+    return is_missing_or(list, cJSON_IsArray);
+}
+
+/* The executor refuses these when the job is saved, and `job apply` then refuses the whole file. */
+static const char *find_refusal(const cJSON *template)
+{
+    const cJSON *pod = source_peek(template, "spec"), *metadata = source_peek(template, "metadata");
+    if (!is_missing_or(metadata, cJSON_IsObject) || !is_missing_or(source_peek(metadata, "labels"), cJSON_IsObject))
+        return "the metadata of its pod template, or their labels, are not an object";
+    if (!are_containers(source_peek(pod, "containers")) || !are_containers(source_peek(pod, "initContainers")))
+        return "a container has no valid name, or its env is not a list";
+    return NULL;
+}
+
 const char *kube_template_add(struct migration *migration, const struct kube_parts *parts, const char *space,
                               cJSON *job, struct buffer *remarks)
 {
     struct copy copy = {.remarks = remarks};
     cJSON *template = copy_children(&copy, parts->pod_template, 1);
+    const char *problem =
+        copy.is_too_deep ? "its pod template has more levels than a job can have" : find_refusal(template);
     (void)cJSON_AddStringToObject(job, "executor", "kubernetes");
     cJSON *config = cJSON_AddObjectToObject(job, "config");
     if (space != NULL)
@@ -172,5 +205,5 @@ const char *kube_template_add(struct migration *migration, const struct kube_par
     }
     remark_differences(parts->pod, remarks);
     source_mark(parts->pod_template, SOURCE_TAKEN);
-    return copy.is_too_deep ? "its pod template has more levels than a job can have" : NULL;
+    return problem;
 }

@@ -497,7 +497,7 @@ static struct migration pod_job(const char *metadata, const char *job, const cha
     (void)snprintf(
         text, sizeof text,
         "{kind: CronJob, metadata: {%s name: web}, spec: {schedule: '0 3 * * *', timeZone: UTC, jobTemplate: "
-        "{spec: {%s template: {metadata: {creationTimestamp: null}, spec: {%s containers: [{%s image: i}]}}}}}}",
+        "{spec: {%s template: {metadata: {creationTimestamp: null}, spec: {%s containers: [{%s name: a, image: i}]}}}}}}",
         metadata, job, pod, container);
     return migrated_manifests_with(text, options);
 }
@@ -525,7 +525,7 @@ static void test_whole_template(void **state)
     assert_member(
         &migration, 0, "config",
         "{\"namespace\":\"own\",\"pod_template\":{\"spec\":{\"activeDeadlineSeconds\":30,\"serviceAccountName\":"
-        "\"sa\",\"hostPID\":false,\"new\":{\"mode\":420,\"emptyDir\":{}},\"containers\":[{\"image\":\"i\"}]}}}");
+        "\"sa\",\"hostPID\":false,\"new\":{\"mode\":420,\"emptyDir\":{}},\"containers\":[{\"name\":\"a\",\"image\":\"i\"}]}}}");
     assert_member(&migration, 0, "timeout", "\"1m30s\"");
     assert_member(&migration, 0, "tags", "{\"kubernetes-cronjob\":\"own/web\",\"kubernetes-uid\":\"u\"}");
     assert_member(&migration, 0, "enabled", "");
@@ -547,6 +547,7 @@ static void test_what_a_pod_job_names(void **state)
         {"managedBy: x,", "", "", "of the Job: managedBy", "false"},
         {"", "", "args: [5],", "spec.containers.0.args.0 of the pod template is not text", "false"},
         {"", "", "args: [{{ .Values.x }}],", "is left out: it is a template", "false"},
+        {"", "", "args: ['********'],", "stands for a stored secret", "false"},
         {"", "priority: .inf,", "", "spec.priority of the pod template is left out: it is .inf", "false"},
         {"", "", "workingDir: '/${env:A}',", "workingDir of the pod template has text such as", "false"},
         {"", "", "args: ['$(echo ${var:A})'],", "args.0 of the pod template has text such as", "false"},
@@ -562,7 +563,8 @@ static void test_what_a_pod_job_names(void **state)
 
 static void test_what_cannot_be_a_pod_job(void **state)
 {
-    static const char *const pods[] = {"a: [[[[[[[[[[[]]]]]]]]]]],", "serviceAccountName: A B,"};
+    static const char *const pods[] = {"a: [[[[[[[[[[[]]]]]]]]]]],", "serviceAccountName: A B,",
+                                       "initContainers: [{image: i}],", "initContainers: [{name: b, env: x}],"};
     (void)state;
     assert_job(pod_job("", "", "a: [[[[[[[[[[]]]]]]]]]],", "", in_batch), "enabled", "");
     for (size_t i = 0; i < sizeof pods / sizeof *pods; i++) {
