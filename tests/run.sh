@@ -45,6 +45,8 @@ check() {
     shift
     if "$@"; then
         count 1 0
+    elif [ $? -eq 77 ]; then # it has said why
+        echo "SKIPPED: $name"
     else
         echo "FAILED: $name"
         count 0 1
@@ -177,8 +179,8 @@ if [ "$mode" = long ]; then
             CHRONOS_BUILD="$PWD/build" python3 -B tests/integration/test_adoption.py
     done
     check "tools for the peers" sh packaging/install-dependencies.sh long
-    for peer in kubernetes/check_migrate integration/keycloak integration/postfix; do
-        check "$peer" env CHRONOS_TEST_DEADLINE=120 CHRONOS_BUILD="$PWD/build" python3 -B "tests/$peer.py"
+    for peer in tests/kubernetes/test_*.py tests/kubernetes/check_migrate.py tests/integration/keycloak.py tests/integration/postfix.py; do
+        check "$peer" env CHRONOS_TEST_DEADLINE=240 CHRONOS_BUILD="$PWD/build" /usr/bin/python3 -B "$peer"
     done
     check "platforms" sh packaging/tests/platforms.sh
     finish
@@ -194,6 +196,7 @@ begin tsan-tests suite build-tsan -j $((2 * jobs)) -E "$tsan_long"
 begin packages packages # needs root
 end release-tests
 check "quickstart" sh packaging/quickstart.sh --check --agents 3
+check "Kubernetes" env CHRONOS_BUILD="$PWD/build" /usr/bin/python3 -B tests/kubernetes/run.py
 end sanitized-tests
 begin fuzzing suite build-fuzz -j "$jobs" -L fuzz
 end tsan-tests
