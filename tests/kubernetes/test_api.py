@@ -28,7 +28,7 @@ class Api(RunCase):
 
     def requests(self, verb, resource):
         """Those of the node in this namespace, once each."""
-        return [event for event in self.cluster.audit() if event["verb"] == verb and event["userAgent"] == "chronos"
+        return [event for event in self.cluster.audit() if event["verb"] == verb and event.get("userAgent") == "chronos"
                 and event["stage"] == ("ResponseStarted" if verb == "watch" else "ResponseComplete")
                 and (event.get("objectRef", {}).get("namespace"), event.get("objectRef", {}).get("resource")) == (self.namespace, resource)]
 
@@ -160,7 +160,7 @@ class Api(RunCase):
         self.assertIn(max(itertools.accumulate(changes)), (1, 2), "watches at once; the server logs the end of one after the next has begun")
         self.assertEqual(self.requests("watch", "jobs") + self.requests("watch", "events"), [])
         return collections.Counter((event["verb"], event.get("objectRef", {}).get("resource")) for event in self.cluster.audit()
-                                   if event.get("objectRef", {}).get("namespace") == self.namespace and event["userAgent"] == "chronos")
+                                   if event.get("objectRef", {}).get("namespace") == self.namespace and event.get("userAgent") == "chronos")
 
     def test_runs_share_a_watch(self):
         self.many_runs(5)
