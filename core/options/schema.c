@@ -302,8 +302,9 @@ static enum status check_flags(const struct schema_option *option, struct error 
                          "maps, a feature level and options for administrators are possible in jobs alone (PER_JOB)");
     if ((option->flags & CHRONOS_OPTION_SECRET) && option->type != CHRONOS_OPTION_STRING)
         return error_set(err, STATUS_MISUSE, "only a string can be secret");
-    if (place > CHRONOS_OPTION_VALUES_TOPIC ||
-        (place != 0 && (option->type != CHRONOS_OPTION_STRING || !(option->flags & CHRONOS_OPTION_PER_JOB))))
+    const bool is_code = option->type == CHRONOS_OPTION_JSON && place == CHRONOS_OPTION_VALUES_NEVER;
+    if (place > CHRONOS_OPTION_VALUES_TOPIC || (place != 0 && ((option->type != CHRONOS_OPTION_STRING && !is_code) ||
+                                                               !(option->flags & CHRONOS_OPTION_PER_JOB))))
         return error_set(err, STATUS_MISUSE, "its flag CHRONOS_OPTION_VALUES_... is unknown, or does not fit it");
     return STATUS_OK;
 }

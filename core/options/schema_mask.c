@@ -17,6 +17,12 @@ static bool is_secret(const struct schema_option *option)
 
 /* -- mask ---------------------------------------------------------------------------------------------------------- */
 
+/* Like a command, such JSON is not masked: "secretName" or "key" in a pod template are names. */
+static bool is_code(const struct schema_option *option)
+{
+    return option->type == CHRONOS_OPTION_JSON && (option->flags & CHRONOS_OPTION_VALUES_MASK) != 0;
+}
+
 bool schema_option_is_url(const struct schema_option *option)
 {
     const char *name = option->member;
@@ -45,7 +51,7 @@ enum mask_rule mask_rule_in(const struct schema_option *option, const cJSON *con
         return MASK_SECRET;
     if ((option->flags & CHRONOS_OPTION_CONTENT) != 0)
         return MASK_CONTENT;
-    if ((option->flags & CHRONOS_OPTION_MAP) != 0 || option->type == CHRONOS_OPTION_JSON)
+    if ((option->flags & CHRONOS_OPTION_MAP) != 0 || (option->type == CHRONOS_OPTION_JSON && !is_code(option)))
         return MASK_MEMBER;
     if (!schema_option_is_url(option))
         return MASK_NOTHING;
@@ -118,7 +124,8 @@ static bool mask_value(cJSON *value, enum mask_rule rule, struct buffer *scratch
 static enum mask_rule rule_for(const struct schema_option *option, const cJSON *config, enum plugin_reader reader)
 {
     enum mask_rule rule = mask_rule_in(option, config);
-    if (reader != PLUGIN_READER_ANYBODY || (rule == MASK_NOTHING && option->type != CHRONOS_OPTION_STRING))
+    if (reader != PLUGIN_READER_ANYBODY ||
+        (rule == MASK_NOTHING && option->type != CHRONOS_OPTION_STRING && !is_code(option)))
         return rule;
     return rule == MASK_URL || rule == MASK_CHAT ? MASK_PATH : MASK_ALL;
 }

@@ -224,6 +224,7 @@ static const struct chronos_executor_ops kubernetes_ops = {
 };
 
 #define PER_JOB CHRONOS_OPTION_PER_JOB
+#define CODE (PER_JOB | CHRONOS_OPTION_VALUES_NEVER)
 
 static const struct chronos_option kubernetes_options[] = {
     {"kubeconfig", CHRONOS_OPTION_STRING, 0, NULL, "1..4095",
@@ -239,12 +240,12 @@ static const struct chronos_option kubernetes_options[] = {
     {"max_followed_logs", CHRONOS_OPTION_INT, 0, "64", "1..10000",
      "Logs that the node follows at once. It fetches the others at the end."},
     {"image", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..512", "The image, such as docker.io/library/alpine:3."},
-    {"command", CHRONOS_OPTION_JSON, PER_JOB, NULL, NULL,
+    {"command", CHRONOS_OPTION_JSON, CODE, NULL, NULL,
      "A text for /bin/sh -c, or a list instead of the image's entry point."},
-    {"args", CHRONOS_OPTION_JSON, PER_JOB, NULL, NULL, "A list of arguments, instead of the image's own."},
+    {"args", CHRONOS_OPTION_JSON, CODE, NULL, NULL, "A list of arguments, instead of the image's own."},
     {"env", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_MAP | CHRONOS_OPTION_VALUES_TEXT, NULL, "0..1000",
      "Variables. They reach the pod through a Secret."},
-    {"resources", CHRONOS_OPTION_JSON, PER_JOB, NULL, NULL, "requests and limits, as in Kubernetes."},
+    {"resources", CHRONOS_OPTION_JSON, CODE, NULL, NULL, "requests and limits, as in Kubernetes."},
     {"namespace", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..63",
      "Namespace of the pod. Default: the first that the node allows."},
     {"service_account", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..253",
@@ -252,7 +253,7 @@ static const struct chronos_option kubernetes_options[] = {
     {"user", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..10", "User id in the container, or \"image\". Default: 65534."},
     {"pull", CHRONOS_OPTION_ENUM, PER_JOB, NULL, "missing|always|never", "When the kubelet pulls the image."},
     {"start_timeout", CHRONOS_OPTION_DURATION, PER_JOB, NULL, "1s..168h", "How long the pod may wait until it runs."},
-    {"pod_template", CHRONOS_OPTION_JSON, PER_JOB, NULL, NULL, "metadata and spec of the pod, instead of image."},
+    {"pod_template", CHRONOS_OPTION_JSON, CODE, NULL, NULL, "metadata and spec of the pod, instead of image."},
     {"container", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..63",
      "The container of pod_template that decides the result alone."},
 };

@@ -644,6 +644,24 @@ static void test_mask(void **state)
     cJSON_Delete(masked);
 }
 
+static void test_mask_of_code(void **state)
+{
+    static const struct chronos_option option = {
+        "pod", CHRONOS_OPTION_JSON, CHRONOS_OPTION_PER_JOB | CHRONOS_OPTION_VALUES_NEVER, NULL, NULL, "Help."};
+    static const char text[] = "{\"pod\":{\"env\":[{\"secretKeyRef\":{\"key\":\"password\"}}]}}";
+    struct plugin_schema *schema = schema_of(&option, 1);
+    cJSON *config = json_of(text);
+    cJSON *known = plugin_schema_mask(schema, config, PLUGIN_READER_KNOWN);
+    cJSON *anybody = plugin_schema_mask(schema, config, PLUGIN_READER_ANYBODY);
+    (void)state;
+    expect_json(known, text);
+    expect_json(anybody, "{\"pod\":{\"env\":[{\"secretKeyRef\":{\"key\":\"********\"}}]}}");
+    cJSON_Delete(anybody);
+    cJSON_Delete(known);
+    cJSON_Delete(config);
+    plugin_schema_free(schema);
+}
+
 static void refuse_unmask(const struct plugin_schema *schema, const char *config, const char *stored, const char *field)
 {
     struct error err;
@@ -748,6 +766,7 @@ int main(void)
         CASE(test_secrets_refused),
         cmocka_unit_test(test_system_resolver),
         CASE(test_mask),
+        CASE(test_mask_of_code),
         CASE(test_unmask_refused),
         CASE(test_unmask_edited),
         cmocka_unit_test(test_describe),
