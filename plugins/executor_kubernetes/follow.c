@@ -150,9 +150,11 @@ static void judge_by_job(struct attempt *attempt)
     struct verdict *verdict = &attempt->verdict;
     const bool is_late = attempt->deadline_ms != 0 && client_now_ms() >= attempt->deadline_ms;
 
-    if (attempt->job == JOB_COMPLETE) {
-        verdict->exit_code = 0;
-        verdict_set(verdict, CHRONOS_OUTCOME_SUCCESS, NULL, "%s", "");
+    /* Kubernetes also counts a deleted pod as a success if its program answers SIGTERM with exit code 0. */
+    if (attempt->job == JOB_COMPLETE && !verdict_is(verdict, "pod_deleted")) {
+        verdict_set(
+            verdict, CHRONOS_OUTCOME_LOST, "pod_deleted",
+            "the pod ended with exit code 0, but was deleted before Chronos saw whether it had finished its work");
     } else if (attempt->job == JOB_EXPIRED || (is_late && attempt->job == JOB_ACTIVE)) {
         verdict_set(verdict, CHRONOS_OUTCOME_TIMEOUT, NULL, "Kubernetes ended the pod at the job's timeout");
     } else if (attempt->job >= JOB_DELETING && attempt->is_cancelled) {
@@ -178,10 +180,6 @@ static void finish(struct attempt *attempt)
 {
     attempt->verdict = attempt->pod.verdict;
     if (!has_own_result(attempt)) {
-        /* Kubernetes counts a deleted pod as a success if its program answers SIGTERM with exit code 0. */
-        if (attempt->job == JOB_COMPLETE && verdict_is(&attempt->pod.verdict, "pod_deleted")) {
-            attempt->job = JOB_FAILED;
-        }
         judge_by_job(attempt);
     }
     if (!has_pod(attempt) && (attempt->has_past || attempt->job == JOB_COMPLETE)) {
@@ -213,7 +211,14 @@ static void note_pod(struct attempt *attempt, const cJSON *pod)
     }
     (void)snprintf(attempt->pod_uid, sizeof(attempt->pod_uid), "%s", json_text_at(pod, "metadata.uid"));
     (void)snprintf(attempt->pod_name, sizeof(attempt->pod_name), "%s", json_text_at(pod, "metadata.name"));
+    const struct pod_view before = attempt->pod;
     pod_judge(pod, containers, &attempt->pod);
+    /* The order of the events holds even if the clock of the pod's node is behind. */
+    if (before.state == POD_DELETING && attempt->pod.verdict.outcome == CHRONOS_OUTCOME_SUCCESS) {
+        verdict_set(&attempt->pod.verdict, CHRONOS_OUTCOME_FAILED,
+                    verdict_is(&before.verdict, "pod_deleted") ? "pod_deleted" : "evicted", "%s",
+                    before.verdict.message);
+    }
     if (attempt->pod.verdict.outcome == CHRONOS_OUTCOME_SUCCESS && attempt->outputs.count > 0) {
         pod_read_outputs(pod, containers->child->valuestring, &attempt->outputs, &attempt->pod.verdict);
     }
