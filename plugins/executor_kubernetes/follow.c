@@ -148,7 +148,9 @@ static bool is_job_over(const struct attempt *attempt)
 static void judge_by_job(struct attempt *attempt)
 {
     struct verdict *verdict = &attempt->verdict;
-    const bool is_late = attempt->deadline_ms != 0 && client_now_ms() >= attempt->deadline_ms;
+    /* Kubernetes deletes the pod before it writes the reason, and up to a second early: its start time is rounded down.
+     */
+    const bool is_late = attempt->deadline_ms != 0 && client_now_ms() + 1000 >= attempt->deadline_ms;
 
     /* Kubernetes also counts a deleted pod as a success if its program answers SIGTERM with exit code 0. */
     if (attempt->job == JOB_COMPLETE && !verdict_is(verdict, "pod_deleted")) {
