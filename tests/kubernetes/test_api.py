@@ -143,7 +143,7 @@ class Api(RunCase):
         self.assertGreater(len(self.requests("list", "pods")), lists)
 
     def many_runs(self, count):
-        self.start_own_node(executors={"max_concurrent": count})
+        self.start_own_node(executors={"max_concurrent": 2 * count})  # one job gets only a share of these
         job = self.node.create(**self.job({**PLAIN, "start_timeout": "1h"}, concurrency="allow"))["id"]
         runs = [self.node.trigger(job)["id"] for _ in range(count)]
         path = f"/api/v1/namespaces/{self.namespace}/pods?limit=1"
