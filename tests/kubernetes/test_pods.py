@@ -70,7 +70,7 @@ class Pods(PodCase):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.start_node({"pods": "baseline"})
+        cls.start_node({"pods": "baseline"}, max_followed_logs=2)
 
     def running(self, config=None, **fields):
         run = self.start(config or script(UNTIL_STOPPED), **fields)
