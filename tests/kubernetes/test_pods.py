@@ -38,7 +38,7 @@ class Failover(PodCase):
         run = self.start(script(f"seq 1 3000; {gate.wait}; seq 3001 6000; echo $CHRONOS_FENCING_NUMBER; exit 7"), locks=["db"],
                          on_node_loss="fail")
         self.prints(run, numbers(1, 3000))
-        before, pod = self.node.execution(run), self.pod(run)
+        before, pod = self.while_open(run, lambda found: not found.get("detached") and found, "node"), self.pod(run)
         victim = self.lead(next(node for node in self.nodes.nodes if node.name == before["node_id"]))
         end_node(victim)
         self.node = self.nodes.settle()
