@@ -3,6 +3,7 @@
 The files that need no node come first, since a guest would run their pods. The chart boots the guest with its images.
 """
 import os
+import sys
 import unittest
 
 os.environ["CHRONOS_TEST_KUBERNETES"] = "short"
@@ -11,4 +12,4 @@ import kube
 FILES = ["test_api", "test_executor", "test_chart", "test_pods"]
 
 if __name__ == "__main__":
-    kube.main(lambda: unittest.main(module=None, defaultTest=[name for name in FILES if (kube.HERE / f"{name}.py").exists()]))
+    kube.main(lambda: unittest.main(module=None, argv=sys.argv + FILES))
