@@ -116,6 +116,7 @@ static void send_attempt(const struct traced_run *run, const cJSON *attempt, uin
     add_number(&span, "chronos.attempt", attempt, "attempt");
     add_text(&span, "chronos.node", text_of(attempt, "node_id"));
     add_text(&span, "chronos.status", text_of(attempt, "outcome"));
+    add_text(&span, "chronos.cause", text_of(attempt, "cause"));
     add_number(&span, "process.exit.code", attempt, "exit_code");
     add_number(&span, "http.response.status_code", attempt, "status_code");
     emit(run->trace, &span);
