@@ -82,8 +82,8 @@ class DetachCase(TestCase):
 
 
 class OneNode(DetachCase):
-    def start(self, isolation):
-        node = Node("executors:\n" + self.config(isolation), environment={"WORD": "a-long-secret"})
+    def start(self, isolation, **environment):
+        node = Node("executors:\n" + self.config(isolation), environment={"WORD": "a-long-secret", **environment})
         self.addCleanup(node.close)
         node.start()
         wait_for(lambda: any((e["name"], e["health"]) == ("detached", "ok") for e in node.get("/api/v1/executors").json["executors"]), "the executor")
@@ -173,6 +173,13 @@ class OneNode(DetachCase):
         self.check_results(node)
         self.check_stop(node)
         self.assertEqual(node.stop(), 0)
+
+    def test_it_is_refused_below_feature_level_3(self):
+        node = self.start("in_process", CHRONOS_TEST_FEATURE_LEVEL="2")
+        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] == 2, "the feature level")
+        answer = node.post("/api/v1/jobs", {"name": "early", "schedule": "@manually", "executor": "detached"})
+        self.assertEqual((answer.status, [error["field"] for error in answer.json["errors"]]), (422, ["/executor"]), answer)
+        self.assertIn("feature level 3", answer.body.decode())
 
     def test_a_cancelled_attempt_ends_only_with_its_work(self):
         """Another executor's attempt is abandoned 5 s after the grace period; the timeout of `clock` comes later."""
