@@ -32,7 +32,7 @@ class Week(TestCase):
         (self.folder / "boot_id").write_text(f"{uuid.uuid4()}\n")
         self.midnight = (int(time.time()) // DAY_S + 1) * DAY_S
         self.set_clock(self.midnight + 60)
-        environment = {"LD_PRELOAD": str(self.folder / "shim.so"), "CHRONOS_TEST_SHIM": str(self.folder / "clock")}
+        environment = {"LD_PRELOAD": str(self.folder / "shim.so"), "SHIM_CONTROL": str(self.folder / "clock")}
         self.node = Node(config=f"agents: {{socket: {self.folder}/agents.sock}}\n", environment=environment)
         self.addCleanup(self.node.close)
         self.node.start()

@@ -23,7 +23,7 @@ class ClockSteps(TestCase):
         source = Path(__file__).resolve().parent / "faults" / "shim.c"
         subprocess.run(["gcc", "-O2", "-Wall", "-Werror", "-shared", "-fPIC", "-o", shim, source], check=True)
         self.control.write_bytes(struct.pack("qq", 0, 0))
-        self.node = Node(environment={"LD_PRELOAD": str(shim), "CHRONOS_TEST_SHIM": str(self.control)})
+        self.node = Node(environment={"LD_PRELOAD": str(shim), "SHIM_CONTROL": str(self.control)})
         self.addCleanup(self.node.close)
         self.node.start()
         wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")

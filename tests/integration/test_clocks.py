@@ -27,7 +27,7 @@ class Clocks(TestCase):
         for node in self.cluster.nodes:
             node.control = self.folder / node.name
             node.control.write_bytes(struct.pack("qq", 0, 0))
-            node.environment = {**node.environment, "LD_PRELOAD": str(shim), "CHRONOS_TEST_SHIM": str(node.control)}
+            node.environment = {**node.environment, "LD_PRELOAD": str(shim), "SHIM_CONTROL": str(node.control)}
         self.cluster.__enter__()
         self.addCleanup(self.cluster.__exit__)
 

@@ -23,7 +23,7 @@ class Later(TestCase):
         source = Path(__file__).resolve().parent / "faults" / "shim.c"
         subprocess.run(["gcc", "-O2", "-shared", "-fPIC", "-o", shim, source], check=True)
         self.control.write_bytes(struct.pack("qq", 0, 0))
-        self.node = Node(config, environment={"LD_PRELOAD": str(shim), "CHRONOS_TEST_SHIM": str(self.control)})
+        self.node = Node(config, environment={"LD_PRELOAD": str(shim), "SHIM_CONTROL": str(self.control)})
         self.addCleanup(self.node.close)
         self.node.start()
 

@@ -2,12 +2,14 @@
 """Traces: a collector decodes the spans of runs with the official definition of OTLP."""
 import gzip
 import subprocess
+import tempfile
 import threading
 import time
 import unittest
 from pathlib import Path
 
 from harness import Node, Receiver, TestCase, instant, wait_for
+from laws import detached
 from members import Cluster, free_port, write
 from packages import need
 from values import Steps
@@ -132,6 +134,16 @@ class Traces(TestCase):
         self.assertEqual((root.start_time_unix_nano, decision.start_time_unix_nano), (due, due))
         self.assertEqual((attributes(attempt)["process.exit.code"], attempt.kind, root.status.code), (3, 1, 2))
         self.assertEqual(len(root.links), 0)
+
+    def test_an_attempt_has_its_cause(self):
+        with Collector() as collector, tempfile.TemporaryDirectory(prefix="chronos-test-") as folder:
+            (Path(folder) / "result").write_text("137 out_of_memory")
+            with Node(collector.config() + "executors:\n" + detached.config(Path(folder))) as node:
+                wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "the feature level")
+                node.create(name="pod", schedule="@manually", executor="detached", config={"folder": folder}, retry_policy=ONCE)
+                run = node.ended(node.trigger("pod")["id"])
+                [attempt] = named(collector.trace(run["id"], 4), "attempt")
+        self.assertEqual(attributes(attempt)["chronos.cause"], "out_of_memory")
 
     def test_no_run_is_traced_at_rate_0(self):
         with Collector() as collector, Node(collector.config(", sample_rate: 0")) as node:

@@ -68,7 +68,7 @@ class Machine:
         self.data = self.folder / "data"
         self.control = self.folder / "control"
         self.log_path = self.folder / "log"
-        self.environment = {"PATH": os.environ["PATH"], "LD_PRELOAD": str(cluster.shim), "CHRONOS_TEST_SHIM": str(self.control)}
+        self.environment = {"PATH": os.environ["PATH"], "LD_PRELOAD": str(cluster.shim), "SHIM_CONTROL": str(self.control)}
         self.data.mkdir(parents=True)
         run("mount", "-t", "tmpfs", "-o", f"size={DISK},mode=0700", "chronos-faults", self.data)
         self.set_control()

@@ -1,4 +1,4 @@
-/* Preloaded into a node under test, to simulate a slow disk and a wrong wall clock. CHRONOS_TEST_SHIM names a file with
+/* Preloaded into a node under test, to simulate a slow disk and a wrong wall clock. SHIM_CONTROL names a file with
  * struct control, which is mapped, so that the test can change both while the node runs. The monotonic clock stays
  * right, as on a machine whose clock was set wrongly. */
 #define _GNU_SOURCE
@@ -18,7 +18,7 @@ static struct control *control = &right;
 
 __attribute__((constructor)) static void map_control(void)
 {
-    const char *path = getenv("CHRONOS_TEST_SHIM");
+    const char *path = getenv("SHIM_CONTROL"); /* a plugin's process gets no CHRONOS_ variables */
     int fd = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     void *at = fd >= 0 ? mmap(NULL, sizeof *control, PROT_READ, MAP_SHARED, fd, 0) : MAP_FAILED;
     if (at == MAP_FAILED)

@@ -25,7 +25,7 @@ class Clock:
         self.control = folder / "clock"
         self.ahead_s, self.moved_to = now - time.time(), now
         self.control.write_bytes(struct.pack("qq", int(self.ahead_s * 1e9), 0))
-        self.environment = {"LD_PRELOAD": f"{shim_folder().name}/shim.so", "CHRONOS_TEST_SHIM": str(self.control)}
+        self.environment = {"LD_PRELOAD": f"{shim_folder().name}/shim.so", "SHIM_CONTROL": str(self.control)}
 
     def now(self):
         return time.time() + self.ahead_s

@@ -6,7 +6,6 @@ from typing import NamedTuple
 
 from laws.hosts import hosts_with
 from laws.results import FAILED, counts_for_health, has_attempts, result_of, rounds_of
-from laws.stage import MARKERS
 
 FINE = ("ok", "disabled", "paused")
 STATES = FINE + ("held", "slow", "failing", "blocked", "missed", "silent")
@@ -148,10 +147,10 @@ def views_agree(stage, states):
     """`states` maps the name of each job to its health."""
     problems = {name: state for name, state in states.items() if state not in FINE}
     for view, (read, only_problems) in VIEWS.items():
-        shown = {name: state for name, state in read(stage, states).items() if name not in MARKERS}
+        shown = {name: state for name, state in read(stage, states).items() if name not in stage.own_jobs}
         if shown != (problems if only_problems else states):
             yield f"{view} shows {shown}, but the list of jobs {states}"
-    counts = collections.Counter([*states.values()] + ["ok"] * len(MARKERS))
+    counts = collections.Counter([*states.values()] + ["ok"] * len(stage.own_jobs))
     for view, shown in (("GET /attention", stage.get("/attention")["counts"]["health"]),
                         ("the list with overview", stage.get("/jobs?overview=true")["counts"]["health"]), ("chronos_jobs_by_health", counts_in_metrics(stage))):
         if +collections.Counter(shown) != counts:

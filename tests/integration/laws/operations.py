@@ -10,6 +10,7 @@ from harness import ENDED, rfc3339, wait_for
 
 from laws.alerts import NOTIFIERS
 from laws.clock import HOUR_S, MINUTE_S
+from laws.detached import Companion
 from laws.features import FEATURES, draw_fields
 from laws.files import attempt, export
 from laws.hosts import CHANGING_HOST
@@ -375,4 +376,6 @@ def restore(world):
     """From a snapshot of this moment: no cluster can know what a receiver was told after its snapshot."""
     if any(run["status"] not in ENDED and "autonomous" in world.jobs[run["key"]].shown for run in world.runs.values() if run["key"] in world.jobs):
         raise NothingToDo  # the run stays lost, but its late report counts for the job's health
+    world.finish_companion()  # a restore ends all attempts
     world.restore(world.snapshot())
+    world.companion = Companion(world)

@@ -10,6 +10,7 @@ from harness import DEADLINE_S, wait_for
 
 from laws import host_operations  # pylint: disable=unused-import
 from laws.alerts import NOTIFIERS, check_alerts
+from laws.detached import check_detached
 from laws.explain import check_explain
 from laws.features import check_fields, draw_on_all_hosts, make_autonomous
 from laws.files import check_apply, check_export
@@ -23,8 +24,8 @@ from laws.pipelines import check_pipeline
 from laws.world import Violation, World
 
 # In the order of checking: the last two send changes.
-LAWS = {9: check_pipeline, 5: check_rename, 4: check_joins, 8: check_fields, 1: check_health, 3: check_explain, 2: check_alerts, 7: check_export, 6: check_apply}
-EVENTUAL = {1, 2}  # metrics and messages follow a moment after the runs
+LAWS = {10: check_detached, 9: check_pipeline, 5: check_rename, 4: check_joins, 8: check_fields, 1: check_health, 3: check_explain, 2: check_alerts, 7: check_export, 6: check_apply}
+EVENTUAL = {1, 2, 10}  # metrics and messages follow a moment after the runs, and a node needs time to attach
 STEPS = 24
 SHRINKING_PATIENCE_S = 4  # only for guesses: what is reported has failed with the whole deadline
 
@@ -87,6 +88,8 @@ def play(steps, laws, patience_s=DEADLINE_S):
         for count, step in enumerate(steps, 1):
             try:
                 play_step(world, step, laws)
+                if count == len(steps) and 10 in laws:
+                    world.finish_companion()
             except Exception as error:  # also a missing member of an answer
                 law = getattr(error, "law", 0)
                 ended = "".join(f"\n{node.name} is down:\n{node.log()[-2000:]}" for node in world.cluster.nodes if node not in world.cluster.running())

@@ -17,9 +17,8 @@ from laws.inbox import Inbox
 
 MISFIRE_S = 2 * MINUTE_S
 # Continues the key "executors" of a member. A step of the clock must not look like clock skew.
-CONFIG = f"""  http: {{breaker: {{failures: 0}}}}
-scheduler: {{misfire_threshold: {MISFIRE_S}s, clock_tolerance: 1h}}
-"""
+EXECUTORS = "  http: {breaker: {failures: 0}}\n"
+SCHEDULER = f"scheduler: {{misfire_threshold: {MISFIRE_S}s, clock_tolerance: 1h}}\n"
 RETRY_SCALE = 50  # the attempts of a message take two seconds together
 MARKERS = ("marker-first", "marker-second")
 
@@ -31,6 +30,8 @@ class Refused(AssertionError):
 
 
 class Stage:
+    own_jobs = MARKERS  # no test sees them
+
     def __init__(self, size=3, now=MONDAY + 35 * MINUTE_S, config=""):
         self.cleanup = contextlib.ExitStack()
         self.folder = Path(self.cleanup.enter_context(tempfile.TemporaryDirectory(prefix="chronos-laws-")))
@@ -38,7 +39,7 @@ class Stage:
         self.clock, self.commands = Clock(self.folder, now), Commands(self.folder)
         self.cleanup.callback(self.commands.release)
         self.inbox = self.cleanup.enter_context(Inbox())
-        self.cluster = Cluster(size, CONFIG + config)
+        self.cluster = Cluster(size, EXECUTORS + self.more_executors() + SCHEDULER + config)
         self.node = self.cluster.nodes[0]  # takes the requests
         if size == 1:  # without an address it founds its cluster at once
             self.node.config = self.node.config.replace(f"    address: {self.node.raft}\n", "")
@@ -47,6 +48,9 @@ class Stage:
             node.environment.update(self.environment)
             self.cleanup.callback(node.close)
         self.patience_s = DEADLINE_S
+
+    def more_executors(self):
+        return ""
 
     def start(self):
         for node in self.cluster.nodes:
@@ -85,7 +89,7 @@ class Stage:
                               text=True, timeout=2 * DEADLINE_S)
 
     def documents(self):
-        return [job for job in self.get("/jobs")["jobs"] if job["name"] not in MARKERS]
+        return [job for job in self.get("/jobs")["jobs"] if job["name"] not in self.own_jobs]
 
     def runs_of(self, job):
         """The oldest first."""

@@ -7,10 +7,11 @@ from agents import LISTENS, Agent, token
 from harness import ENDED, Node, instant, rfc3339, wait_for
 from members import free_port
 
+from laws import detached
 from laws.clock import HOUR_S, MINUTE_S, MONDAY
 from laws.commands import HOSTS
 from laws.hosts import LABELS, Host
-from laws.stage import Stage, await_feature_level
+from laws.stage import MARKERS, Stage, await_feature_level
 
 DUE_MINUTES = (0, 10, 30)  # all schedules keep to these minutes of each hour
 SCHEDULES = {"0 * * * *": (0,), "10 * * * *": (10,), "0,30 * * * *": (0, 30)}
@@ -89,6 +90,8 @@ class Tick:
 
 
 class World(Stage):
+    own_jobs = (*MARKERS, detached.NAME)
+
     def __init__(self):
         super().__init__()
         self.jobs, self.before = {}, {}  # by key: now, and when this step began
@@ -107,12 +110,16 @@ class World(Stage):
         self.calm_hour = None  # the ticks of the second undisturbed hour, if this step had one
         self.pipeline = None  # only in the sequences about one
         self.attempts_before = 0  # how many had started when this step began
+        self.companion = None
         self.memory = {}  # for laws that compare with an earlier step
         self.inbox.refuses = lambda notice: notice.notifier in self.down
-        self.spare = Node(LISTENS, environment=dict(self.environment))  # an empty cluster for imports
+        self.spare = Node(LISTENS + "executors:\n" + self.more_executors(), environment=dict(self.environment))  # an empty cluster for imports
         self.cleanup.callback(self.spare.close)
         for node in self.cluster.nodes:
             node.config += f'agents: {{address: "{node.host}:{free_port(node.host)}"}}\n'
+
+    def more_executors(self):
+        return detached.config(self.folder)
 
     def start(self):
         self.spare.start()
@@ -125,7 +132,12 @@ class World(Stage):
             self.agents[name] = self.cleanup.enter_context(Agent(name, self.clock.environment).join(token(self.node, **LABELS)))
         wait_for(lambda: self.get("/host-key", self.spare)["digest"], "the spare node to listen")
         self.cleanup.enter_context(Agent(HOSTS[0]).join(token(self.spare, **LABELS)))  # without a host, it would report the jobs as held
+        self.companion = detached.Companion(self)
         return self
+
+    def finish_companion(self):
+        if problems := self.companion.finish():
+            raise Violation(10, "\n".join(problems))
 
     # --- documents ---
 
