@@ -230,7 +230,7 @@ class Chart(WithPods):
         wait_for(is_forwarded, "kube-proxy to learn of the ready pods")
         wait_for(lambda: chronos.call("GET", "/host-key")["addresses"], "the address for agents")
         token = chronos.call("POST", "/host-tokens", {"name": "web", "names": "*"})["token"]
-        with Agent("web-1").join(token).start():
+        with Agent("web-1").join(token):
             run = chronos.run("on-host", command="echo $CHRONOS_NODE_ID", placement={"hosts": ["web-1"]})
         self.assertEqual((run["status"], run["output"]), ("success", "web-1\n"))
 
@@ -256,6 +256,7 @@ class Chart(WithPods):
         for job in jobs:
             chronos.call("POST", "/jobs", {"name": job, "schedule": "* * * * * *", "concurrency": "allow", "missed_run_policy": "execute_all",
                                            "webhook": {"url": f"{receiver.url}/{job}/{{{{.ExecutionID}}}}"}})
+            self.addCleanup(chronos.call, "DELETE", f"/jobs/{job}")
         began, before = time.time(), chronos.containers()
         leader = chronos.call("GET", "/cluster/status")["leader_id"]
         chronos.kubectl("delete", "pod", leader, "--wait=false")
@@ -272,7 +273,6 @@ class Chart(WithPods):
                 runs = [run for run in chronos.runs(job) if instant(run["scheduled_time"]) <= wanted[-1] + 1]
                 return max(instant(run["scheduled_time"]) for run in runs) > wanted[-1] and all(run["status"] in ENDED for run in runs) and runs
             runs = [run for run in wait_for(finished, f"the runs of {job}") if instant(run["scheduled_time"]) in wanted]
-            chronos.call("DELETE", f"/jobs/{job}")
             self.assertEqual(sorted(instant(run["scheduled_time"]) for run in runs), wanted)
             self.assertEqual({(run["status"], receiver.counts[f"/{job}/{run['id']}"]) for run in runs}, {("success", 1)})
         print(f"{len(jobs) * len(wanted)} due times while four pods were replaced", flush=True)
