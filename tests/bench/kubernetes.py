@@ -66,7 +66,7 @@ def trial(system, count, minutes, qps):
     try:
         cluster.start_api()
         cluster.start_controllers(*([f"--kube-api-qps={qps}", f"--kube-api-burst={qps}"] if qps else []))
-        with Node(cases.settings(cluster, {NAMESPACE: None}, {"max_concurrent": count * minutes}, default_start_timeout="1h")) as node:
+        with Node(cases.settings(cluster, {NAMESPACE: None}, {"max_concurrent": 2 * count * minutes}, default_start_timeout="1h")) as node:
             cases.await_level(node)
             create, target = (create_job, node) if system == "chronos" else (create_cron_job, cluster)
             return measure(cluster, lambda name, schedule: create(target, name, schedule), count, minutes)
