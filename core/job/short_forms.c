@@ -124,7 +124,10 @@ static const struct plugin_component *refuse_second(struct expanding *e, const s
                                            : strcmp(second->shorthand, "command") == 0 ? first
                                                                                        : NULL;
     if (other != NULL && plugin_schema_has_job_key(other->schema, "args")) {
-        field_refuse(&e->fields, "command", "cannot be given together with \"%s\"; write it as the list \"args\"",
+        field_refuse(&e->fields, "command",
+                     plugin_schema_has_job_key(other->schema, "command")
+                         ? "move it under \"%s\""
+                         : "cannot be given together with \"%s\"; write it as the list \"args\"",
                      other->shorthand);
         return other;
     }

@@ -435,6 +435,12 @@ static void unknown_key(struct checker *c, const struct plugin_schema *schema, e
         problem(c, "\"%s\" is set in a job's config; for jobs without it, use \"defaults.%s\"", shown, shown);
         return;
     }
+    char plural[SHOWN_SIZE + 1];
+    (void)snprintf(plural, sizeof plural, "%ss", shown);
+    if (scope == PLUGIN_SCOPE_NODE && other_scope_has(schema, PLUGIN_SCOPE_JOB, level, plural)) {
+        problem(c, "unknown key \"%s\"; did you mean \"%s\"?", shown, plural);
+        return;
+    }
     if (other_scope_has(schema, scope, level, key)) {
         problem(c,
                 scope == PLUGIN_SCOPE_JOB ? "\"%s\" is set in the node's configuration file, not in a job"

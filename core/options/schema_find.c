@@ -68,7 +68,7 @@ static void find_in_value(const struct finding *f, const cJSON *value, enum mask
 {
     const cJSON *element;
     cJSON_ArrayForEach(element, value)
-        find_in_value(f, element, mask_rule_of_member(rule, element->string));
+        find_in_value(f, element, mask_rule_of_member(rule, value, element));
     if (!cJSON_IsString(value))
         return;
     if (mask_rule_is_partial(rule))

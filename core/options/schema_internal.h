@@ -70,6 +70,7 @@ bool schema_string_fits(const struct schema_option *option, size_t size, char *o
 /* schema_mask.c: the rule that decides how much of a value is masked. */
 enum mask_rule {
     MASK_NOTHING, /* for commands, names and paths */
+    MASK_CODE,    /* in JSON such as a pod template: masks only the value of {name, value}, as in a map */
     MASK_URL,     /* masks credentials in a URL (secret_text.h) */
     MASK_CHAT,    /* masks its path, too */
     MASK_CONTENT, /* masks values with a secret name in a text (secret_text.h) */
@@ -86,8 +87,9 @@ enum mask_rule mask_rule_in(const struct schema_option *option, const cJSON *con
 bool mask_rule_is_partial(enum mask_rule rule);
 enum secret_form mask_rule_form(enum mask_rule rule);
 bool mask_hides_whole(const char *text, enum mask_rule rule);
-/* The rule for a member or element (NULL name) of a map, list or free JSON. */
-enum mask_rule mask_rule_of_member(enum mask_rule parent, const char *name);
+/* The rule for a member or element of a map, list or free JSON. */
+enum mask_rule mask_rule_of_member(enum mask_rule rule, const cJSON *parent, const cJSON *member);
+const char *mask_entry_name(const cJSON *entry);                /* its member "name"; NULL: it has no such text */
 must_use bool schema_note_masked(struct plugin_schema *schema); /* fills `masked`; false: out of memory */
 /* Appends the masked text; true if something is hidden. Out of memory sets out->failed. */
 bool mask_show(const char *text, enum mask_rule rule, struct buffer *out);

@@ -17,7 +17,7 @@ static bool is_secret(const struct schema_option *option)
 
 /* -- mask ---------------------------------------------------------------------------------------------------------- */
 
-/* Like a command, such JSON is not masked: "secretName" or "key" in a pod template are names. */
+/* The keys of such JSON say nothing about secrets: "secretName" or "key" in a pod template hold names. */
 static bool is_code(const struct schema_option *option)
 {
     return option->type == CHRONOS_OPTION_JSON && (option->flags & CHRONOS_OPTION_VALUES_MASK) != 0;
@@ -51,8 +51,10 @@ enum mask_rule mask_rule_in(const struct schema_option *option, const cJSON *con
         return MASK_SECRET;
     if ((option->flags & CHRONOS_OPTION_CONTENT) != 0)
         return MASK_CONTENT;
-    if ((option->flags & CHRONOS_OPTION_MAP) != 0 || (option->type == CHRONOS_OPTION_JSON && !is_code(option)))
+    if ((option->flags & CHRONOS_OPTION_MAP) != 0)
         return MASK_MEMBER;
+    if (option->type == CHRONOS_OPTION_JSON)
+        return is_code(option) ? MASK_CODE : MASK_MEMBER;
     if (!schema_option_is_url(option))
         return MASK_NOTHING;
     return schema_config_is_chat(config) ? MASK_CHAT : MASK_URL;
@@ -68,11 +70,19 @@ enum secret_form mask_rule_form(enum mask_rule rule)
     return rule == MASK_URL ? SECRET_IN_URL : rule == MASK_CHAT ? SECRET_IN_CHAT_URL : SECRET_IN_CONTENT;
 }
 
+const char *mask_entry_name(const cJSON *entry)
+{
+    return cJSON_IsObject(entry) ? cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(entry, "name")) : NULL;
+}
+
 /* Names that users choose decide about masking. Names of options do not, because the plugin marks its secrets:
  * "client_key" may be a path. */
-enum mask_rule mask_rule_of_member(enum mask_rule parent, const char *name)
+enum mask_rule mask_rule_of_member(enum mask_rule rule, const cJSON *parent, const cJSON *member)
 {
-    return name != NULL && parent == MASK_MEMBER && secret_name(name, strlen(name)) ? MASK_NAMED : parent;
+    const char *name = member->string;
+    if (rule == MASK_CODE && name != NULL && strcmp(name, "value") == 0 && (name = mask_entry_name(parent)) != NULL)
+        rule = MASK_MEMBER;
+    return name != NULL && rule == MASK_MEMBER && secret_name(name, strlen(name)) ? MASK_NAMED : rule;
 }
 
 bool mask_hides_whole(const char *text, enum mask_rule rule)
@@ -116,7 +126,7 @@ static bool mask_value(cJSON *value, enum mask_rule rule, struct buffer *scratch
     }
     cJSON *element;
     cJSON_ArrayForEach(element, value)
-        if (!mask_value(element, mask_rule_of_member(rule, element->string), scratch))
+        if (!mask_value(element, mask_rule_of_member(rule, value, element), scratch))
             return false;
     return true;
 }
@@ -124,8 +134,7 @@ static bool mask_value(cJSON *value, enum mask_rule rule, struct buffer *scratch
 static enum mask_rule rule_for(const struct schema_option *option, const cJSON *config, enum plugin_reader reader)
 {
     enum mask_rule rule = mask_rule_in(option, config);
-    if (reader != PLUGIN_READER_ANYBODY ||
-        (rule == MASK_NOTHING && option->type != CHRONOS_OPTION_STRING && !is_code(option)))
+    if (reader != PLUGIN_READER_ANYBODY || (rule == MASK_NOTHING && option->type != CHRONOS_OPTION_STRING))
         return rule;
     return rule == MASK_URL || rule == MASK_CHAT ? MASK_PATH : MASK_ALL;
 }

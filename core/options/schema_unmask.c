@@ -102,7 +102,7 @@ static enum status restore(struct unmasking *u, cJSON *value, const cJSON *store
 static enum status restore_element(struct unmasking *u, cJSON *element, size_t outer, const cJSON *stored,
                                    enum mask_rule rule)
 {
-    enum status status = restore(u, element, stored, mask_rule_of_member(rule, element->string));
+    enum status status = restore(u, element, stored, rule);
     if (status == STATUS_OK)
         schema_pointer_pop(&u->at, outer);
     return status;
@@ -146,7 +146,7 @@ static enum status restore_list(struct unmasking *u, cJSON *value, const cJSON *
     enum status status = STATUS_OK;
     int index = 0;
     cJSON *element;
-    if (rule == MASK_NOTHING && !is_withheld(value))
+    if ((rule == MASK_NOTHING || rule == MASK_CODE) && !is_withheld(value))
         return STATUS_OK;
     cJSON_ArrayForEach(element, value) {
         status = restore_element(u, element, schema_pointer_push_index(&u->at, index++), next, rule);
@@ -175,7 +175,40 @@ static enum status restore_map(struct unmasking *u, cJSON *value, const cJSON *s
             break;
         size_t size = strlen(element->string);
         status = restore_element(u, element, schema_pointer_push(&u->at, element->string, size),
-                                 map_get(&names, element->string, size), rule);
+                                 map_get(&names, element->string, size), mask_rule_of_member(rule, value, element));
+    }
+    map_deinit(&names);
+    return status;
+}
+
+/* `beside`: the stored entry at the same index, or NULL. Readers without a token see no names. */
+static const cJSON *stored_entry(const struct map *names, const cJSON *entry, const cJSON *beside)
+{
+    const char *name = mask_entry_name(entry), *before = mask_entry_name(beside);
+    if (name == NULL)
+        return before == NULL ? beside : NULL;
+    if (strcmp(name, PLUGIN_SECRET_MASK) == 0 || (before != NULL && strcmp(name, before) == 0))
+        return beside;
+    return map_get(names, name, strlen(name));
+}
+
+/* Matches objects, such as containers and their variables, by "name". Of two with one name, the last counts. */
+static enum status restore_entries(struct unmasking *u, cJSON *value, const cJSON *stored)
+{
+    struct map names;
+    enum status status = STATUS_OK;
+    cJSON *beside = cJSON_IsArray(stored) ? stored->child : NULL;
+    int index = 0;
+    map_init(&names);
+    for (cJSON *old = beside; old != NULL && status == STATUS_OK; old = old->next) {
+        const char *name = mask_entry_name(old);
+        if (name != NULL && map_put(&names, name, strlen(name), old, NULL) != STATUS_OK)
+            status = no_memory(u);
+    }
+    for (cJSON *entry = value->child; entry != NULL && status == STATUS_OK; entry = entry->next) {
+        status = restore_element(u, entry, schema_pointer_push_index(&u->at, index++),
+                                 stored_entry(&names, entry, beside), MASK_CODE);
+        beside = beside != NULL ? beside->next : NULL;
     }
     map_deinit(&names);
     return status;
@@ -187,6 +220,8 @@ static enum status restore(struct unmasking *u, cJSON *value, const cJSON *store
         return restore_text(u, value, stored, rule);
     if (!any_mask(value))
         return STATUS_OK;
+    if (rule == MASK_CODE && cJSON_IsArray(value) && cJSON_IsObject(value->child))
+        return restore_entries(u, value, stored);
     return cJSON_IsArray(value) ? restore_list(u, value, stored, rule) : restore_map(u, value, stored, rule);
 }
 

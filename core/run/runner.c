@@ -1,3 +1,4 @@
+#include "run/check_here.h"
 #include "run/node_sandbox.h"
 #include "run/run_internal.h"
 
@@ -393,6 +394,23 @@ enum status runner_validate(const struct runner *runner, const char *executor, c
         LOG_WARN("slow plugin call", LOG_STRING("executor", executor), LOG_STRING("call", "validate"),
                  LOG_STRING("job", job_name), LOG_STRING("plugin", component->plugin_name), LOG_MS("took", took_ms));
     return plugin_status(code, &from, err);
+}
+
+bool runner_refuses_here(const struct runner *runner, const char *executor, const struct plugin_params *params,
+                         const char *team, struct error *err)
+{
+    if (!runner_detaches(runner, executor) || !runner_validates_quickly(runner, executor))
+        return false;
+    const struct instance *instance = instance_find(runner, executor);
+    const struct chronos_executor_ops *ops = &dispatcher_component(instance->dispatcher)->ops.executor;
+    struct chronos_run run = run_to_check(runner, params->items, params->count, "");
+    struct chronos_error from = {.struct_size = sizeof from};
+    run.trigger = "check";
+    run.team = team;
+    plugin_thread = CHRONOS_THREAD_LOOP;
+    return ops->validate != NULL &&
+           plugin_status(ops->validate(dispatcher_instance(instance->dispatcher)->self, &run, &from), &from, err) !=
+               STATUS_OK;
 }
 
 enum status runner_review(const struct runner *runner, const char *executor, const cJSON *config, const char *job_name,

@@ -5,6 +5,7 @@
 
 #include "../run_params.h"
 #include "client/request.h"
+#include "forms.h"
 #include "json_build.h"
 #include "rules.h"
 
@@ -97,6 +98,12 @@ static bool check_params(const struct chronos_run *run, struct chronos_error *er
             return refuse(err, "%s: not possible together with pod_template; set it in the template", short_form[i]);
         }
     }
+    if (run_param(run, "args") != NULL && run_param(run, "command") != NULL &&
+        run_param_text(run, "command")[0] == '"') {
+        return refuse(
+            err,
+            "args: a command that is a text would not get them; put them into the text, or write command as a list");
+    }
     if (!has_template && run_param(run, "image") == NULL) {
         return refuse(err, "image: the job needs an image or a pod_template");
     }
@@ -174,7 +181,8 @@ static bool add_security(cJSON *container, const char *user)
     const double id = user != NULL ? strtod(user, NULL) : 65534;
 
     return json_put(container, "securityContext", context) &&
-           (is_of_image || json_put(context, "runAsUser", cJSON_CreateNumber(id))) &&
+           (is_of_image || (json_put(context, "runAsUser", cJSON_CreateNumber(id)) &&
+                            json_put(context, "runAsGroup", cJSON_CreateNumber(id)))) &&
            ((!is_of_image && id < 1) || (json_put(context, "runAsNonRoot", cJSON_CreateTrue()) &&
                                          json_put(context, "capabilities", cJSON_Parse("{\"drop\":[\"ALL\"]}"))));
 }
@@ -197,7 +205,7 @@ static cJSON *short_template(const struct chronos_run *run, struct chronos_error
 
     return json_if(fits(has_base, err) && add_option(container, run, "command", add_words, err) &&
                        add_option(container, run, "args", add_words, err) &&
-                       add_option(container, run, "resources", add_resources, err),
+                       add_option(container, run, "resources", add_resources, err) && forms_check(container, "", err),
                    template);
 }
 
@@ -218,6 +226,11 @@ static bool check_containers(const cJSON *list, struct chronos_error *err)
         }
         if (!is_absent_or(json_member(container, "env"), cJSON_IsArray)) {
             return refuse(err, "pod_template: env of a container is a list of {name, value}");
+        }
+        char prefix[NAMESPACE_SIZE + 32];
+        (void)snprintf(prefix, sizeof(prefix), "pod_template: container %.63s: ", json_text_at(container, "name"));
+        if (!forms_check(container, prefix, err)) {
+            return false;
         }
     }
     return true;

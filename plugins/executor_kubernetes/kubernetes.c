@@ -1,5 +1,8 @@
 /* The Kubernetes executor's interface to the host. */
+#include <stdatomic.h>
+
 #include <chronos/plugin_log.h>
+#include <chronos/secret_reference.h>
 
 #include "../bundled.h"
 #include "../run_params.h"
@@ -10,16 +13,44 @@ struct kubernetes {
     struct rules rules;
     int64_t start_timeout_ms;
     struct engine *engine;
+    struct credentials_source source; /* borrowed from the host */
+    atomic_bool has_read_credentials;
 };
 
 /* --- attempts --- */
 
+/* Reads the files only until they have been usable once. */
+static bool has_credentials(struct kubernetes *kubernetes, char why[CLIENT_WHY_SIZE])
+{
+    struct credentials credentials;
+
+    if (!kubernetes->has_read_credentials && credentials_load(&kubernetes->source, &credentials, why)) {
+        credentials_deinit(&credentials);
+        kubernetes->has_read_credentials = true;
+    }
+    return kubernetes->has_read_credentials;
+}
+
+/* Names from references are not known yet. */
+static bool runs_here(struct kubernetes *kubernetes, const struct chronos_run *run, const cJSON *template,
+                      struct chronos_error *err)
+{
+    const char *space = run_param_text(run, "namespace"), *account = template_account(template);
+    const bool is_known = (space == NULL || !text_has_secret(space)) && !text_has_secret(account);
+    char why[CLIENT_WHY_SIZE];
+
+    return (!is_known || rules_admit(&kubernetes->rules, run->team, space, account, err) != NULL) &&
+           (has_credentials(kubernetes, why) || plugin_error(err, CHRONOS_INVALID, 0, "%s", why) == CHRONOS_OK);
+}
+
+/* The lists of this node do not decide for the others, so they count only in a check, whose refusal is a warning. */
 static int32_t kubernetes_validate(void *self, const struct chronos_run *run, struct chronos_error *err)
 {
     cJSON *template = config_template(run, err);
-    const int32_t status = template != NULL ? CHRONOS_OK : err->code;
+    const bool is_check = run->trigger != NULL && strcmp(run->trigger, "check") == 0;
+    const int32_t status =
+        template != NULL && (!is_check || runs_here(self, run, template, err)) ? CHRONOS_OK : err->code;
 
-    (void)self; /* the lists of this node do not decide for the others */
     cJSON_Delete(template);
     return status;
 }
@@ -152,16 +183,18 @@ static void keep_refusal(void *err, const char *option, const char *sentence)
 }
 
 /* The files may come later, so the node starts without them. */
-static void warn_of_credentials(const struct chronos_host *host, const struct credentials_source *source)
+static void warn_of_credentials(const struct chronos_host *host, struct kubernetes *kubernetes)
 {
-    struct credentials credentials;
     char why[CLIENT_WHY_SIZE];
 
-    if (credentials_load(source, &credentials, why)) {
-        credentials_deinit(&credentials);
-    } else {
+    if (!has_credentials(kubernetes, why)) {
         plugin_log(host, CHRONOS_LOG_WARN, "runs wait until the node can log in to Kubernetes: %s", why);
     }
+}
+
+static void warn_of_gap(const void *host, const char *key)
+{
+    plugin_log(host, CHRONOS_LOG_WARN, "executors.kubernetes.%s is empty, so it allows no job", key);
 }
 
 static void kubernetes_destroy(void *self)
@@ -190,7 +223,9 @@ static int32_t kubernetes_create(const struct chronos_host *host, void **self, s
     int64_t followed_logs = 0;
     (void)host->ops->config_int(host, "max_followed_logs", &followed_logs);
     (void)host->ops->config_int(host, "default_start_timeout", &kubernetes->start_timeout_ms);
-    warn_of_credentials(host, &source);
+    kubernetes->source = source;
+    warn_of_credentials(host, kubernetes);
+    rules_find_gaps(&kubernetes->rules, warn_of_gap, host);
     kubernetes->engine = engine_start(host, &source, (unsigned)followed_logs, kubernetes->rules.all_namespaces);
     if (kubernetes->engine == NULL) {
         kubernetes_destroy(kubernetes);
@@ -250,7 +285,8 @@ static const struct chronos_option kubernetes_options[] = {
      "Namespace of the pod. Default: the first that the node allows."},
     {"service_account", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..253",
      "Service account of the pod. Without it, the pod gets no token."},
-    {"user", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..10", "User id in the container, or \"image\". Default: 65534."},
+    {"user", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..10",
+     "User and group id in the container, or \"image\". Default: 65534."},
     {"pull", CHRONOS_OPTION_ENUM, PER_JOB, NULL, "missing|always|never", "When the kubelet pulls the image."},
     {"start_timeout", CHRONOS_OPTION_DURATION, PER_JOB, NULL, "1s..168h", "How long the pod may wait until it runs."},
     {"pod_template", CHRONOS_OPTION_JSON, CODE, NULL, NULL, "metadata and spec of the pod, instead of image."},

@@ -164,6 +164,32 @@ void rules_deinit(struct rules *rules)
     *rules = (struct rules){0};
 }
 
+static void find_gap(const cJSON *lists, const char *team, void (*found)(const void *, const char *), const void *arg)
+{
+    static const char *const names[] = {"namespaces", "service_accounts"};
+    char key[128];
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (cJSON_GetArraySize(json_member(lists, names[i])) == 0) {
+            (void)snprintf(key, sizeof(key), "%s%.64s%s%s", team[0] != '\0' ? "teams." : "", team,
+                           team[0] != '\0' ? "." : "", names[i]);
+            found(arg, key);
+        }
+    }
+}
+
+void rules_find_gaps(const struct rules *rules, void (*found)(const void *arg, const char *key), const void *arg)
+{
+    const cJSON *team;
+
+    if (cJSON_GetArraySize(rules->teams) == 0 || cJSON_GetArraySize(json_member(rules->common, "namespaces")) > 0) {
+        find_gap(rules->common, "", found, arg);
+    }
+    cJSON_ArrayForEach(team, rules->teams) {
+        find_gap(team, team->string, found, arg);
+    }
+}
+
 /* --- deciding --- */
 
 static bool has_account(const cJSON *accounts, const char *space, const char *account)
@@ -183,6 +209,12 @@ const char *rules_admit(const struct rules *rules, const char *team, const char 
     const cJSON *spaces = json_member(lists, "namespaces");
     char key[128];
 
+    if (team != NULL && team[0] != '\0' && of_team == NULL && cJSON_GetArraySize(rules->teams) > 0) { /* a typo? */
+        (void)plugin_error(err, CHRONOS_INVALID, 0,
+                           "the team \"%.64s\" is not in executors.kubernetes.teams; add it, or correct its name there",
+                           team);
+        return NULL;
+    }
     (void)snprintf(key, sizeof(key), "executors.kubernetes%s%.64s", of_team != NULL ? ".teams." : "",
                    of_team != NULL ? team : "");
     wanted = wanted != NULL ? wanted : cJSON_GetStringValue(cJSON_GetArrayItem(spaces, 0));

@@ -22,9 +22,11 @@ struct rules {
 bool rules_load(struct rules *rules, const struct chronos_host *host, const char *pod_namespace, chronos_refuse refuse,
                 void *arg);
 void rules_deinit(struct rules *rules);
+/* Names each empty list, such as "teams.web.namespaces". A node only for teams needs no general lists. */
+void rules_find_gaps(const struct rules *rules, void (*found)(const void *arg, const char *key), const void *arg);
 
-/* `team` NULL or "": none. Returns the namespace for a job that asks for `wanted` (NULL: any), borrowed from the rules.
- * NULL: `err` says what is not allowed. */
+/* `team` NULL or "": none. If some teams have lists, the others are refused. Returns the namespace for a job that asks
+ * for `wanted` (NULL: any), borrowed from the rules. NULL: `err` says what is not allowed. */
 const char *rules_admit(const struct rules *rules, const char *team, const char *wanted, const char *account,
                         struct chronos_error *err);
 

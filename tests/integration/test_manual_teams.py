@@ -66,6 +66,7 @@ class TwoTeams(ManualCase):
         ctl("web", "job trigger web-report --wait", RUN_FAILED)
         ctl("web", "notifier test web-alerts")
         self.assertEqual(host.shell("stat -c %U /srv/teams/web/alerts.txt"), "web-jobs\n")
+        self.assertTrue(host.shell("cat /srv/teams/web/alerts.txt").strip())
 
 
 if __name__ == "__main__":

@@ -109,7 +109,7 @@ class Objects(ApiCase):
         self.refused({**template(("a", "true"), hostPID=True), "namespace": "strict"}, "PodSecurity", "strict")
 
     def test_what_the_api_server_refuses(self):
-        self.refused(template(("a", "true", {"resources": {"limits": {"memory": "much"}}})), "quantities")
+        self.refused(template(("a", "true", {"resources": {"limits": {"memory": "1Mi"}, "requests": {"memory": "2Mi"}}})), "memory limit")
         self.refused(template(("a", "true", {"volumeMounts": [{"name": "missing", "mountPath": "/m"}]})), "missing")
         self.refused(template(("a", "true"), nodeSelektor={}), "nodeSelektor")
 

@@ -36,6 +36,7 @@
 #include "job/variables.h"
 #include "job/version.h"
 #include "options/value_places.h"
+#include "run/check_here.h"
 #include "scheduler/calls.h"
 #include "state/level.h"
 #include "state/rows/members.h"
@@ -297,6 +298,10 @@ static bool check_team(struct edit *edit, const struct job_current *present, con
         ping_warn_of_move(&edit->api->indexes.teams, present->document, team, &edit->warnings);
     if (present != NULL)
         team_warn_of_move(edit->api, present->document, team, &edit->warnings);
+    if (edit->dry_run && job->executor != NULL &&
+        runner_refuses_here(edit->api->config.runner, job->executor->id, &job->params, team != NULL ? team->name : "",
+                            err))
+        job_warnings_add(&edit->warnings, "", NODE_REFUSES_WORDS "%s", err->message);
     hosts_warn(edit->api, &edit->caller->scope, job, team, &edit->warnings);
     copies_warn_of_job(edit->api, &edit->caller->scope, &edit->job, &job->spec, !id_is_zero(&edit->copy),
                        &edit->warnings);

@@ -89,7 +89,7 @@ static void test_rules_admit(void **state)
         /* team, namespace, account: the namespace, or part of the refusal */
         {NULL, NULL, "default", "a"},
         {"", "b", "reports", "b"},
-        {"other", "b", "default", "b"},
+        {"other", "b", "default", NULL, "\"other\" is not in executors.kubernetes.teams"},
         {"web", NULL, "web", "w"},
         {NULL, "a", "reports", NULL, "\"a/reports\" is not in executors.kubernetes.service_accounts"},
         {NULL, "a", "b/reports", NULL, "service account"},
@@ -214,6 +214,14 @@ static void test_wrong_configs(void **state)
         {"{'image':'a','args':'b'}", "args: write a list"},
         {"{'image':'a','command':'echo ${var:A}'}", "command: references"},
         {"{'image':'a','resources':{'memory':'1Gi'}}", "resources: "},
+        {"{'image':'a','command':'echo','args':['b']}", "write command as a list"},
+        {"{'image':'x y'}", "image: \"x y\""},
+        {"{'image':'https://a/b'}", "image: "},
+        {"{'image':'a/Report:1'}", "image: "},
+        {"{'image':'a','resources':{'limits':{'memory':'1GB'}}}", "limits.memory: \"1GB\""},
+        {"{'image':'a','resources':{'requests':{'memory':'512m'}}}", "requests.memory: \"512m\" counts"},
+        {"{'pod_template':{'spec':{'containers':[{'name':'a','resources':{'limits':{'cpu':'x'}}}]}}}",
+         "container a: resources: limits.cpu"},
         {"{'image':'a','namespace':'a/../b'}", "namespace: "},
         {"{'image':'a','service_account':'A'}", "service_account: "},
         {"{'image':'a','user':'2147483648'}", "user: "},
@@ -259,13 +267,17 @@ static void test_short_form(void **state)
     struct given given;
 
     (void)state;
-    given_init(&given, "{'image':'a','command':'echo $(date) $$ $A','env':{'A':'hunter2'}}");
+    given_init(
+        &given,
+        "{'image':'Host:5000/a/b_c:V1@sha256:0f','resources':{'limits':{'cpu':2,'memory':'1288490188800m'},"
+        "'requests':{'cpu':'.5','memory':'1Gi','a/b':'1e3'}},'command':'echo $(date) $$ $A','env':{'A':'hunter2'}}");
     given.run.parameters = given.run.outputs = &parameter;
     given.run.n_parameters = given.run.n_outputs = 1;
     cJSON *job = build(&given, &manifest);
     const cJSON *container = json_at(job, "spec.template.spec.containers")->child, *env = json_member(container, "env");
     assert_json(json_member(container, "command"), "['/bin/sh','-c','echo $$(date) $$$ $A']");
     assert_json(json_at(container, "securityContext.runAsUser"), "65534");
+    assert_json(json_at(container, "securityContext.runAsGroup"), "65534");
     assert_json(json_at(job, "spec.activeDeadlineSeconds"), "2");
     assert_json(json_at(job, "spec.suspend"), "true");
     assert_json(

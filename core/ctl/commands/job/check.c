@@ -10,6 +10,7 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "run/check_here.h"
 #include "sandbox/obstacles.h"
 
 enum { LINE_BYTES_MAX = 64 * 1024 };
@@ -96,14 +97,20 @@ static int ask_server(struct checking *checking, struct manifest_item *item, cJS
     return code;
 }
 
+/* With tags in its placement, the job may be meant for nodes with other rules. */
+static bool is_problem(const cJSON *job, const char *warning)
+{
+    return strstr(warning, SANDBOX_WORDS) != NULL ||
+           (strstr(warning, NODE_REFUSES_WORDS) != NULL && member(member(job, "placement"), "tags") == NULL);
+}
+
 static void check_document(const struct checking *checking, const cJSON *written, cJSON *job, cJSON *result)
 {
     const cJSON *warning, *pause;
     manifest_drop_warnings(&checking->manifest, cJSON_GetObjectItemCaseSensitive(job, "warnings"));
     cJSON_ArrayForEach(warning, member(job, "warnings"))
         if (cJSON_IsString(warning))
-            add(result, strstr(warning->valuestring, SANDBOX_WORDS) != NULL ? "problems" : "warnings", "%s",
-                warning->valuestring);
+            add(result, is_problem(job, warning->valuestring) ? "problems" : "warnings", "%s", warning->valuestring);
     if (cJSON_IsFalse(member(job, "enabled")))
         add(result, "problems",
             "migrate has disabled it, so nothing would run it; do what its warning says and enable it, or remove its tag \"" MIGRATE_TAG

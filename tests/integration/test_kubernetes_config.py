@@ -1,0 +1,71 @@
+"""What a node checks and masks for the executor `kubernetes` without an API server."""
+import json
+import unittest
+
+from harness import Node, TestCase, wait_for
+
+SETTINGS = """
+executors:
+  kubernetes:
+    kubeconfig: /nonexistent/kubeconfig
+    namespaces: [batch]
+    service_accounts: [default]
+    teams: {wbe: {namespaces: [web]}}
+"""
+
+
+def job(name, config, **fields):
+    return {"name": name, "schedule": "@manually", "executor": "kubernetes", "config": config, **fields}
+
+
+def pod(*env):
+    return {"pod_template": {"spec": {"tolerations": [{"key": "token", "value": "spot"}], "containers": [{"name": "a", "image": "a", "env": list(env)}]}}}
+
+
+class Config(TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = cls.enterClassContext(Node(SETTINGS))
+        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
+
+    def test_the_start_warns(self):
+        self.assertIn("cannot read /nonexistent/kubeconfig", self.node.log())
+        self.assertIn("teams.wbe.service_accounts is empty", self.node.log())
+
+    def test_namespace_of_a_node(self):
+        with self.assertRaisesRegex(Exception, 'did you mean .*namespaces'):
+            with Node("executors: {kubernetes: {namespace: batch}}"):
+                pass
+
+    def test_job_check(self):
+        self.assertEqual(self.node.put("/api/v1/teams/web", {"tags": {"team": "web"}}).status, 201)
+        for config, fields, problem in [({"namespace": "other"}, {}, "is not in executors.kubernetes.namespaces"),
+                                        ({"service_account": "admin"}, {}, "is not in executors.kubernetes.service_accounts"),
+                                        ({}, {"tags": {"team": "web"}}, "is not in executors.kubernetes.teams"),
+                                        ({}, {}, "cannot read /nonexistent/kubeconfig")]:
+            done = self.node.ctl("job", "check", "-f", "-", "-o", "json", stdin=json.dumps(job("checked", {"image": "a", **config}, **fields)), check=False)
+            self.assertIn(problem, done.stdout, done.stderr)
+            self.assertRegex(done.stdout, r'"can_start":\s*false')
+
+    def test_a_command_is_not_masked(self):
+        config = {"image": "a", "command": "./report --password=$PW pw=$PW"}
+        self.assertEqual(self.node.create(**job("command", config))["config"], config)
+
+    def test_a_command_beside_the_short_form(self):
+        answer = self.node.post("/api/v1/jobs", {"name": "beside", "schedule": "@manually", "kubernetes": {"image": "a"}, "command": "ls"})
+        self.assertIn(b"move it under", answer.body)
+
+    def test_a_password_in_a_template_is_masked_and_kept(self):
+        password, masked = ({"name": "DB_PASSWORD", "value": value} for value in ("plainpw123", "********"))
+        others = {"name": "DAY", "value": "1"}, {"name": "TOKEN", "valueFrom": {"secretKeyRef": {"name": "s", "key": "password"}}}
+        path = "/api/v1/jobs/" + self.node.create(**job("pod", pod(password, *others)))["id"]
+        self.assertEqual(self.node.get(path).json["config"], pod(masked, *others))
+        moved = self.node.put(path, job("pod", pod(*others, masked))).json
+        self.assertEqual((moved["config"], moved["version"]), (pod(*others, masked), 2))
+        unchanged = self.node.put(path + "?dry_run=true", job("pod", pod(*others, password)))
+        self.assertIsNotNone(unchanged.headers.get("ETag"))
+        self.assertIn(b"none is stored here", self.node.put(path, job("pod", pod(*others, {**masked, "name": "SHOWN"}))).body)
+
+
+if __name__ == "__main__":
+    unittest.main()
