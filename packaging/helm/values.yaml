@@ -34,6 +34,7 @@ executor:
   # The service accounts that jobs may use there. The chart does not create them.
   serviceAccounts: [default]
   # Both lists for the jobs of a team, such as {web: {namespaces: [web-jobs], serviceAccounts: [default]}}.
+  # A team without serviceAccounts gets [default]. Once one team is listed, jobs of the other teams are refused.
   teams: {}
   # false: the namespaces exist already.
   createNamespaces: true

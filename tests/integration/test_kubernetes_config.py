@@ -1,8 +1,11 @@
+# ctest: once
 """What a node checks and masks for the executor `kubernetes` without an API server."""
 import json
+import subprocess
 import unittest
 
-from harness import Node, TestCase, wait_for
+from ctl import CTL
+from harness import DEADLINE_S, Node, TestCase, wait_for
 
 SETTINGS = """
 executors:
@@ -43,7 +46,8 @@ class Config(TestCase):
                                         ({"service_account": "admin"}, {}, "is not in executors.kubernetes.service_accounts"),
                                         ({}, {"tags": {"team": "web"}}, "is not in executors.kubernetes.teams"),
                                         ({}, {}, "cannot read /nonexistent/kubeconfig")]:
-            done = self.node.ctl("job", "check", "-f", "-", "-o", "json", stdin=json.dumps(job("checked", {"image": "a", **config}, **fields)), check=False)
+            done = subprocess.run([CTL, "--server", f"127.0.0.1:{self.node.port}", "job", "check", "-f", "-", "-o", "json"], capture_output=True, text=True,
+                                  input=json.dumps(job("checked", {"image": "a", **config}, **fields)), timeout=DEADLINE_S)
             self.assertIn(problem, done.stdout, done.stderr)
             self.assertRegex(done.stdout, r'"can_start":\s*false')
 

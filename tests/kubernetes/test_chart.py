@@ -87,6 +87,7 @@ class Templates(unittest.TestCase):
                 ({"agents": {"enabled": True}}, "needs agents.publicAddress"),
                 ({"config": {"cluster": {"raft": {"bootstrap": True}}}}, "remove config.cluster.raft.bootstrap;"),
                 ({"executor": {"options": {"namespaces": ["a"]}}}, "remove executor.options.namespaces"),
+                ({"executor": {"options": {"start_timeout": "1m"}}}, "use executor.options.default_start_timeout"),
                 ({"generate": {}}, "without a cluster"),
                 ({**EXECUTOR, "executor": own_team}, "jobs may not run in chronos"),
                 ({"executor": EXECUTOR["executor"]}, "commands.shareExecutorRights"),
@@ -104,6 +105,11 @@ class Templates(unittest.TestCase):
         shared = render(executor=EXECUTOR["executor"], commands={"shareExecutorRights": True})
         self.assertEqual(list(configuration(shared)["executors"]), ["kubernetes"])
         self.assertIs(pod_spec(shared)["automountServiceAccountToken"], True)
+
+    def test_a_team_in_the_namespace_default(self):
+        objects = render(executor={"teams": {"web": {"namespaces": ["default"]}}}, commands={"enabled": False})
+        self.assertEqual({key[0] for key in objects} & {"Role", "Namespace"}, {"Role"})
+        self.assertRegex(str(objects), r'"namespaces":\["default"\],"service_accounts":\["default"\]')
 
     def test_another_cluster_needs_no_rights_in_this_one(self):
         objects = render(executor={"namespaces": ["jobs"], "options": {"kubeconfig": "/etc/other/config"}}, commands={"enabled": False})

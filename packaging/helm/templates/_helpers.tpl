@@ -78,7 +78,7 @@ executors:
     {{- with .Values.executor.teams }}
     teams:
       {{- range $name, $team := . }}
-      {{ quote $name }}: {{ dict "namespaces" $team.namespaces "service_accounts" $team.serviceAccounts | toJson }}
+      {{ quote $name }}: {{ dict "namespaces" $team.namespaces "service_accounts" (dig "serviceAccounts" (list "default") $team) | toJson }}
       {{- end }}
     {{- end }}
     {{- with .Values.executor.options }}

@@ -35,7 +35,7 @@
   {{- fail "agents.enabled needs agents.publicAddress: where hosts reach the Service chronos-agents, such as chronos-agents.example.org:7100" }}
 {{- end }}
 
-{{- range $key, $value := dict "namespaces" "namespaces" "service_accounts" "serviceAccounts" "teams" "teams" }}
+{{- range $key, $value := dict "namespaces" "namespaces" "service_accounts" "serviceAccounts" "teams" "teams" "start_timeout" "options.default_start_timeout" }}
   {{- if hasKey $.Values.executor.options $key }}
     {{- fail (printf "remove executor.options.%s; use executor.%s" $key $value) }}
   {{- end }}

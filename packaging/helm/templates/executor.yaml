@@ -7,7 +7,7 @@ automountServiceAccountToken: false
 {{- /* Two installations may share a namespace for jobs. */}}
 {{- $name := printf "chronos-executor-%s" .Release.Namespace }}
 {{- range $namespace := include "chronos.roleNamespaces" . | splitList " " }}
-{{- if $.Values.executor.createNamespaces }}
+{{- if and $.Values.executor.createNamespaces (ne $namespace "default") }}
 ---
 apiVersion: v1
 kind: Namespace
