@@ -399,7 +399,7 @@ enum status runner_validate(const struct runner *runner, const char *executor, c
 bool runner_refuses_here(const struct runner *runner, const char *executor, const struct plugin_params *params,
                          const char *team, struct error *err)
 {
-    if (!runner_detaches(runner, executor) || !runner_validates_quickly(runner, executor))
+    if (!runner_detaches(runner, executor))
         return false;
     const struct instance *instance = instance_find(runner, executor);
     const struct chronos_executor_ops *ops = &dispatcher_component(instance->dispatcher)->ops.executor;
@@ -407,7 +407,7 @@ bool runner_refuses_here(const struct runner *runner, const char *executor, cons
     struct chronos_error from = {.struct_size = sizeof from};
     run.trigger = "check";
     run.team = team;
-    plugin_thread = CHRONOS_THREAD_LOOP;
+    plugin_thread = CHRONOS_THREAD_POOL;
     return ops->validate != NULL &&
            plugin_status(ops->validate(dispatcher_instance(instance->dispatcher)->self, &run, &from), &from, err) !=
                STATUS_OK;

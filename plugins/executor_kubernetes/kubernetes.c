@@ -1,6 +1,4 @@
 /* The Kubernetes executor's interface to the host. */
-#include <stdatomic.h>
-
 #include <chronos/plugin_log.h>
 #include <chronos/secret_reference.h>
 
@@ -14,25 +12,23 @@ struct kubernetes {
     int64_t start_timeout_ms;
     struct engine *engine;
     struct credentials_source source; /* borrowed from the host */
-    atomic_bool has_read_credentials;
 };
 
 /* --- attempts --- */
 
-/* Reads the files only until they have been usable once. */
-static bool has_credentials(struct kubernetes *kubernetes, char why[CLIENT_WHY_SIZE])
+static bool has_credentials(const struct kubernetes *kubernetes, char why[CLIENT_WHY_SIZE])
 {
     struct credentials credentials;
 
-    if (!kubernetes->has_read_credentials && credentials_load(&kubernetes->source, &credentials, why)) {
-        credentials_deinit(&credentials);
-        kubernetes->has_read_credentials = true;
+    if (!credentials_load(&kubernetes->source, &credentials, why)) {
+        return false;
     }
-    return kubernetes->has_read_credentials;
+    credentials_deinit(&credentials);
+    return true;
 }
 
 /* Names from references are not known yet. */
-static bool runs_here(struct kubernetes *kubernetes, const struct chronos_run *run, const cJSON *template,
+static bool runs_here(const struct kubernetes *kubernetes, const struct chronos_run *run, const cJSON *template,
                       struct chronos_error *err)
 {
     const char *space = run_param_text(run, "namespace"), *account = template_account(template);
@@ -183,7 +179,7 @@ static void keep_refusal(void *err, const char *option, const char *sentence)
 }
 
 /* The files may come later, so the node starts without them. */
-static void warn_of_credentials(const struct chronos_host *host, struct kubernetes *kubernetes)
+static void warn_of_credentials(const struct chronos_host *host, const struct kubernetes *kubernetes)
 {
     char why[CLIENT_WHY_SIZE];
 
@@ -242,13 +238,9 @@ static const void *kubernetes_get_extension(void *self, const char *id)
                                                  .attach = kubernetes_attach,
                                                  .detach = kubernetes_detach,
                                                  .release = kubernetes_release};
-    static const struct chronos_quick_validate quick = {.struct_size = sizeof(quick)};
 
     (void)self; /* all instances have the same ones */
-    if (strcmp(id, CHRONOS_DETACH) == 0) {
-        return &detach;
-    }
-    return strcmp(id, CHRONOS_QUICK_VALIDATE) == 0 ? &quick : NULL;
+    return strcmp(id, CHRONOS_DETACH) == 0 ? &detach : NULL;
 }
 
 static const struct chronos_executor_ops kubernetes_ops = {

@@ -109,7 +109,7 @@ class Templates(unittest.TestCase):
     def test_a_team_in_the_namespace_default(self):
         objects = render(executor={"teams": {"web": {"namespaces": ["default"]}}}, commands={"enabled": False})
         self.assertEqual({key[0] for key in objects} & {"Role", "Namespace"}, {"Role"})
-        self.assertRegex(str(objects), r'"namespaces":\["default"\],"service_accounts":\["default"\]')
+        self.assertEqual(configuration(objects)["executors"]["kubernetes"]["teams"], {"web": {"namespaces": ["default"], "service_accounts": ["default"]}})
 
     def test_another_cluster_needs_no_rights_in_this_one(self):
         objects = render(executor={"namespaces": ["jobs"], "options": {"kubeconfig": "/etc/other/config"}}, commands={"enabled": False})

@@ -4,6 +4,7 @@
 #ifndef CHRONOS_API_JOBS_EDIT_H
 #define CHRONOS_API_JOBS_EDIT_H
 
+#include "state/team.h"
 #include "api/jobs/current.h"
 #include "api/jobs/jobs.h"
 #include "api/request/idempotency.h"
@@ -71,6 +72,8 @@ struct edit {
         bool agreed;   /* the executor has accepted the config */
         struct id job; /* that was built from this version of this job; zero for a new job */
         uint32_t version;
+        char team[sizeof((struct team *)0)->name]; /* of a dry run */
+        char refusal[256]; /* of a dry run: why this node would not start the job; "": it would */
     } check;
     struct { /* the job after this change */
         struct buffer document;

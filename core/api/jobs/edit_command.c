@@ -28,6 +28,7 @@
 #include "job/field_errors.h"
 #include "job/hosts.h"
 #include "job/links.h"
+#include "job/node_refusal.h"
 #include "job/overrides.h"
 #include "job/patch.h"
 #include "job/ping.h"
@@ -36,7 +37,6 @@
 #include "job/variables.h"
 #include "job/version.h"
 #include "options/value_places.h"
-#include "run/check_here.h"
 #include "scheduler/calls.h"
 #include "state/level.h"
 #include "state/rows/members.h"
@@ -298,10 +298,10 @@ static bool check_team(struct edit *edit, const struct job_current *present, con
         ping_warn_of_move(&edit->api->indexes.teams, present->document, team, &edit->warnings);
     if (present != NULL)
         team_warn_of_move(edit->api, present->document, team, &edit->warnings);
-    if (edit->dry_run && job->executor != NULL &&
-        runner_refuses_here(edit->api->config.runner, job->executor->id, &job->params, team != NULL ? team->name : "",
-                            err))
-        job_warnings_add(&edit->warnings, "", NODE_REFUSES_WORDS "%s", err->message);
+    if (edit->dry_run)
+        (void)snprintf(edit->check.team, sizeof edit->check.team, "%s", team != NULL ? team->name : "");
+    if (edit->check.refusal[0] != '\0')
+        job_warnings_add(&edit->warnings, "", NODE_REFUSES_WORDS "%s", edit->check.refusal);
     hosts_warn(edit->api, &edit->caller->scope, job, team, &edit->warnings);
     copies_warn_of_job(edit->api, &edit->caller->scope, &edit->job, &job->spec, !id_is_zero(&edit->copy),
                        &edit->warnings);

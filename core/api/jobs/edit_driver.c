@@ -171,7 +171,10 @@ static void propose(struct operation *operation, const struct edit_next *next)
 static void on_checked(struct operation *operation, enum status status, const struct error *err)
 {
     struct edit_refusal refusal;
-    if (edit_take_check(operation->data, status, err, &refusal))
+    struct edit *edit = operation->data;
+    if (status == STATUS_OK)
+        (void)snprintf(edit->check.refusal, sizeof edit->check.refusal, "%.255s", err->message);
+    if (edit_take_check(edit, status, err, &refusal))
         attempt(operation);
     else
         refuse(operation, &refusal);
@@ -183,7 +186,8 @@ static void ask_executor(struct operation *operation, struct edit_next *next)
     struct error err;
     if (next->is_asked_again && !begin_retry(operation))
         return;
-    if (check_start(operation, next->executor, &next->params, edit->name, on_checked, &err) != STATUS_OK)
+    if (check_start_here(operation, next->executor, &next->params, edit->name, edit->dry_run ? edit->check.team : NULL,
+                         on_checked, &err) != STATUS_OK)
         operation_refuse(operation, &err);
     else if (!next->is_asked_again) /* keeps its turn, or the job could change during every check */
         leave_queue(edit);

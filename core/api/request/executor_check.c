@@ -9,6 +9,7 @@
 #include "api/request/operation.h"
 #include "api/request/request_internal.h"
 #include "base/limits.h"
+#include "run/check_here.h"
 
 enum { LANE_PARAMS_MAX = 1024 };
 
@@ -16,7 +17,7 @@ struct check {
     struct check *next;
     struct operation *operation; /* only this file ends it while a check has it */
     check_answered answered;
-    const char *executor, *job_name;
+    const char *executor, *job_name, *team;
     struct plugin_params params;
     enum status status;
     struct error err;
@@ -26,9 +27,14 @@ static void run_checks(uv_work_t *work)
 {
     const struct check_lane *lane = (const struct check_lane *)work;
     struct api *api = work->data;
-    for (struct check *check = lane->running; check != NULL; check = check->next)
+    for (struct check *check = lane->running; check != NULL; check = check->next) {
         check->status = runner_validate(api->config.runner, check->executor, check->params.items, check->params.count,
                                         check->job_name, &check->err);
+        if (check->status == STATUS_OK &&
+            (check->team == NULL ||
+             !runner_refuses_here(api->config.runner, check->executor, &check->params, check->team, &check->err)))
+            check->err.message[0] = '\0';
+    }
 }
 
 static void end_check(struct api *api, struct check *check)
@@ -132,14 +138,24 @@ void checks_close(struct api *api)
 enum status check_start(struct operation *operation, const char *executor, struct plugin_params *params,
                         const char *job_name, check_answered answered, struct error *err)
 {
+    return check_start_here(operation, executor, params, job_name, NULL, answered, err);
+}
+
+enum status check_start_here(struct operation *operation, const char *executor, struct plugin_params *params,
+                             const char *job_name, const char *team, check_answered answered, struct error *err)
+{
     struct api *api = operation->api;
     if (api->pending->checks.waiting_count == API_CHECKS_MAX)
         return error_set(err, STATUS_OVERLOADED, "too many jobs are being checked already; try again in a second");
     struct check *check = malloc(sizeof *check);
     if (check == NULL)
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    *check = (struct check){
-        .operation = operation, .answered = answered, .executor = executor, .job_name = job_name, .params = *params};
+    *check = (struct check){.operation = operation,
+                            .answered = answered,
+                            .executor = executor,
+                            .job_name = job_name,
+                            .team = team,
+                            .params = *params};
     *params = (struct plugin_params){.count = 0};
     *api->pending->checks.tail = check;
     api->pending->checks.tail = &check->next;

@@ -10,5 +10,10 @@ typedef void (*check_answered)(struct operation *operation, enum status status, 
  * follows. */
 must_use enum status check_start(struct operation *operation, const char *executor, struct plugin_params *params,
                                  const char *job_name, check_answered answered, struct error *err);
+/* With a `team` ("": none; as long valid as `job_name`), also asks runner_refuses_here. After OK, the message of the
+ * callback's `err` is that refusal, or "". */
+must_use enum status check_start_here(struct operation *operation, const char *executor, struct plugin_params *params,
+                                      const char *job_name, const char *team, check_answered answered,
+                                      struct error *err);
 
 #endif

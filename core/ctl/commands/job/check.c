@@ -10,7 +10,7 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
-#include "run/check_here.h"
+#include "job/node_refusal.h"
 #include "sandbox/obstacles.h"
 
 enum { LINE_BYTES_MAX = 64 * 1024 };
