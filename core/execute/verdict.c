@@ -79,8 +79,12 @@ static void judge(struct attempt *attempt)
     if (attempt->cancel == REASON_TIMEOUT) {
         char text[DURATION_TEXT_SIZE], error[ERROR_TEXT_SIZE + DURATION_TEXT_SIZE + 48];
         duration_format(attempt->timeout_ms, text);
-        (void)snprintf(error, sizeof error, "%.*stimed out after %s (timeout of the job)",
-                       (int)run_progress_size(attempt->message), attempt->message, text);
+        const size_t progress = run_progress_size(attempt->message);
+        /* Such an executor can tell what the attempt was waiting for. */
+        const char *detail = attempt->detaching != NULL ? attempt->message + progress : "";
+        if (snprintf(error, sizeof error, "%.*stimed out after %s (timeout of the job)%s%s", (int)progress,
+                     attempt->message, text, detail[0] != '\0' ? "; " : "", detail) < 0)
+            error[0] = '\0';
         report->outcome = RUN_TIMEOUT;
         report->reason = REASON_TIMEOUT;
         verdict_set_error(attempt, error);

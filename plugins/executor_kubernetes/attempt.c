@@ -132,6 +132,9 @@ static void change(struct attempt *attempt, char text[SENTENCE_SIZE], const char
 void attempt_waits(struct attempt *attempt, const char *what, const char *detail)
 {
     change(attempt, attempt->reason, what, detail);
+    if (strcmp(what, WAITS_FOR_DELETION) != 0) {
+        memcpy(attempt->last_wait, attempt->reason, sizeof(attempt->last_wait));
+    }
 }
 
 void attempt_trouble(struct attempt *attempt, const char *why)
@@ -144,6 +147,17 @@ void attempt_set_start_timeout(struct attempt *attempt)
     verdict_set(&attempt->verdict, CHRONOS_OUTCOME_FAILED, "start_timeout",
                 "the pod did not start within start_timeout (%llds): %s", (long long)(attempt->start_timeout_ms / 1000),
                 attempt->reason[0] != '\0' ? attempt->reason : WAITS_FOR_POD);
+}
+
+void attempt_set_interrupted(struct attempt *attempt, int32_t outcome, const char *what)
+{
+    const char *why = attempt->trouble[0] != '\0' ? attempt->trouble : attempt->last_wait;
+
+    if (why[0] == '\0') {
+        verdict_set(&attempt->verdict, outcome, NULL, "%s", what);
+    } else {
+        verdict_set(&attempt->verdict, outcome, NULL, "%s%sit was waiting: %s", what, what[0] != '\0' ? "; " : "", why);
+    }
 }
 
 /* --- requests --- */

@@ -33,7 +33,7 @@ enum phase {
     PHASE_ATTACH, /* reads what the previous node has left */
     PHASE_RESUME, /* creates the Secret, and resumes */
     PHASE_RUN,    /* follows the pod */
-    PHASE_STOP,   /* has a verdict; deletes the Kubernetes Job, and waits until it and its pods are gone */
+    PHASE_STOP,   /* has a verdict; stores it, deletes the Kubernetes Job, and waits until it and its pods are gone */
     PHASE_LOGS    /* has a verdict; reads the rest of the logs */
 };
 
@@ -50,6 +50,8 @@ struct attempt {
     int64_t deadline_ms; /* of client_now_ms(); 0: none */
     int64_t start_timeout_ms;
     bool is_cancelled;
+    bool awaits_decision; /* in STOP: the handle with the verdict is not committed yet */
+    bool is_claimed;      /* the label of the suspended Kubernetes Job keeps the sweep away */
 
     struct request *request; /* at most one at a time */
     void (*on_answer)(struct attempt *attempt, const struct answer *answer);
@@ -62,6 +64,8 @@ struct attempt {
     struct timer quiet_timer;
     char reason[SENTENCE_SIZE];  /* why it waits; "": it runs */
     char trouble[SENTENCE_SIZE]; /* why the API does not answer; "": it does */
+
+    char last_wait[SENTENCE_SIZE]; /* the reason before a deletion began */
 
     enum job_state job;
     char pod_name[OBJECT_NAME_SIZE], pod_uid[UID_SIZE]; /* "": no pod so far */
@@ -77,6 +81,8 @@ struct attempt {
 
     struct pod_log *log;
     enum { LOG_NOT_BEGUN, LOG_OF_MAIN, LOG_OF_FAILED } log_step;
+    void (*after_log)(void *attempt); /* logs_save() is under way */
+    bool is_log_cut;                  /* it was fetched while the container ran */
     bool is_output_lost, is_within_line;
 
     /* pod_watch.c */
@@ -111,6 +117,8 @@ void attempt_trouble(struct attempt *attempt, const char *why);                 
 
 /* Gives the verdict of start_timeout, with the last reason. */
 void attempt_set_start_timeout(struct attempt *attempt);
+/* Gives the verdict of a cancel or timeout. Its message is `what`, which may be "", and what the attempt waited for. */
+void attempt_set_interrupted(struct attempt *attempt, int32_t outcome, const char *what);
 
 static inline bool answer_is_ok(const struct answer *answer)
 {

@@ -6,7 +6,7 @@
 
 #include "json_build.h"
 
-enum { SWEEP_FIRST_MS = 5000, SWEEP_EVERY_MS = 10 * 60 * 1000, SWEEP_PAGE_SIZE = 250 };
+enum { SWEEP_FIRST_MS = 5000, SWEEP_EVERY_MS = 10 * 60 * 1000, SWEEP_SECOND_LOOK_MS = 60000, SWEEP_PAGE_SIZE = 250 };
 
 static void on_deleted(void *arg, const struct answer *answer)
 {
@@ -31,16 +31,19 @@ void cleanup_delete(struct site *site, const struct handle *handle, const char *
 }
 
 /* The version keeps the deletion from a Kubernetes Job that a node resumes at this moment. */
-static void delete_if_orphan(const struct sweep *sweep, const cJSON *job)
+static void delete_if_orphan(struct sweep *sweep, const cJSON *job)
 {
     const struct chronos_host *host = sweep->site->host;
     const int64_t created_ms = timestamp_ms(json_text_at(job, "metadata.creationTimestamp"));
     struct handle handle;
 
-    if (created_ms != 0 && host->ops->now(host, CHRONOS_CLOCK_WALL) / 1000000 - created_ms >= ORPHAN_AGE_MS &&
-        cJSON_IsTrue(json_at(job, "spec.suspend")) &&
-        handle_set(&handle, sweep->current->valuestring, json_text_at(job, "metadata.name"),
-                   json_text_at(job, "metadata.uid"))) {
+    if (created_ms == 0 || sweep->first_look_ms - created_ms < ORPHAN_AGE_MS ||
+        !cJSON_IsTrue(json_at(job, "spec.suspend"))) {
+        return;
+    }
+    sweep->has_found = true;
+    if (sweep->is_second_look && handle_set(&handle, sweep->current->valuestring, json_text_at(job, "metadata.name"),
+                                            json_text_at(job, "metadata.uid"))) {
         plugin_log(host, CHRONOS_LOG_INFO, "deleting the Kubernetes Job %s/%s, which no node has resumed", handle.space,
                    handle.name);
         cleanup_delete(sweep->site, &handle, json_text_at(job, "metadata.resourceVersion"));
@@ -72,14 +75,21 @@ static void sweep_next(void *arg)
     char path[API_PATH_SIZE];
     const struct request_options options = {.method = REQUEST_GET, .path = path, .on_answer = on_listed, .arg = sweep};
 
+    if (sweep->current == NULL && !sweep->is_second_look) {
+        sweep->first_look_ms = sweep->site->host->ops->now(sweep->site->host, CHRONOS_CLOCK_WALL) / 1000000;
+    }
     sweep->current = sweep->current != NULL ? sweep->current->next : sweep->namespaces->child;
     if (sweep->current != NULL) {
-        (void)snprintf(path, sizeof(path), "/apis/batch/v1/namespaces/%s/jobs?limit=%d&labelSelector=" LABEL_SUSPENDED,
+        (void)snprintf(path, sizeof(path),
+                       "/apis/batch/v1/namespaces/%s/jobs?limit=%d&labelSelector=" LABEL_SUSPENDED "%%3Dtrue",
                        sweep->current->valuestring, SWEEP_PAGE_SIZE);
         sweep->request = request_start(sweep->site->client, &options);
     }
     if (sweep->request == NULL) {
-        timer_start(sweep->site->client, &sweep->timer, SWEEP_EVERY_MS, sweep_next, sweep);
+        sweep->is_second_look = !sweep->is_second_look && sweep->has_found;
+        sweep->has_found = false;
+        timer_start(sweep->site->client, &sweep->timer, sweep->is_second_look ? SWEEP_SECOND_LOOK_MS : SWEEP_EVERY_MS,
+                    sweep_next, sweep);
     }
 }
 

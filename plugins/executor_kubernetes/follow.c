@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "decision.h"
 #include "json_build.h"
 #include "logs.h"
 
@@ -100,16 +101,26 @@ static void delete_job(void *arg)
     free(options);
 }
 
+void follow_decided(struct attempt *attempt)
+{
+    attempt_enter(attempt, PHASE_STOP);
+    attempt->awaits_decision = false;
+    logs_save(attempt, delete_job);
+}
+
 void follow_stop(struct attempt *attempt)
 {
     attempt_enter(attempt, PHASE_STOP);
     set_limit(attempt, LIMIT_NONE, 0);
-    delete_job(attempt);
+    attempt->awaits_decision = !attempt->is_cancelled && decision_commit(attempt);
+    if (!attempt->awaits_decision) {
+        follow_decided(attempt);
+    }
 }
 
 static void stop_as_cancelled(struct attempt *attempt)
 {
-    verdict_set(&attempt->verdict, CHRONOS_OUTCOME_CANCELLED, NULL, "%s", "");
+    attempt_set_interrupted(attempt, CHRONOS_OUTCOME_CANCELLED, "");
     follow_stop(attempt);
 }
 
@@ -125,6 +136,9 @@ static void end_stop(struct attempt *attempt)
 {
     attempt->verdict.exit_code = attempt->pod.verdict.exit_code;
     attempt->pod.failed_container[0] = '\0';
+    if (!has_pod(attempt) && verdict_is(&attempt->verdict, "second_pod")) {
+        logs_mark_lost(attempt, "the pod is gone");
+    }
     logs_finish(attempt);
 }
 
@@ -132,6 +146,8 @@ void follow_cancel(struct attempt *attempt)
 {
     if (attempt->phase == PHASE_LOGS) {
         logs_limit(attempt);
+    } else if (attempt->awaits_decision) {
+        follow_decided(attempt);
     } else if (attempt->phase == PHASE_RESUME || (attempt->phase == PHASE_RUN && !attempt->wants_pods)) {
         stop_as_cancelled(attempt);
     } /* otherwise the check that is under way may find a result; if not, it stops the attempt */
@@ -158,9 +174,9 @@ static void judge_by_job(struct attempt *attempt)
             verdict, CHRONOS_OUTCOME_LOST, "pod_deleted",
             "the pod ended with exit code 0, but was deleted before Chronos saw whether it had finished its work");
     } else if (attempt->job == JOB_EXPIRED || (is_late && attempt->job == JOB_ACTIVE)) {
-        verdict_set(verdict, CHRONOS_OUTCOME_TIMEOUT, NULL, "Kubernetes ended the pod at the job's timeout");
+        attempt_set_interrupted(attempt, CHRONOS_OUTCOME_TIMEOUT, "Kubernetes ended the pod at the job's timeout");
     } else if (attempt->job >= JOB_DELETING && attempt->is_cancelled) {
-        verdict_set(verdict, CHRONOS_OUTCOME_CANCELLED, NULL, "%s", "");
+        attempt_set_interrupted(attempt, CHRONOS_OUTCOME_CANCELLED, "");
     } else if (attempt->job >= JOB_DELETING) {
         verdict_set(verdict, CHRONOS_OUTCOME_LOST, "job_missing", "the Kubernetes Job %s/%s was deleted",
                     attempt->handle.space, attempt->handle.name);

@@ -7,8 +7,9 @@
 
 /* Enters RUN. `waited_ms` of start_timeout are used up. `has_past`: the watch may not have shown everything. */
 void follow_begin(struct attempt *attempt, int64_t waited_ms, bool has_past);
-void follow_cancel(struct attempt *attempt); /* in RESUME or later */
-void follow_stop(struct attempt *attempt);   /* enters STOP; the verdict is set */
+void follow_cancel(struct attempt *attempt);  /* in RESUME or later */
+void follow_stop(struct attempt *attempt);    /* enters STOP; the verdict is set */
+void follow_decided(struct attempt *attempt); /* the same, once the verdict is in the committed handle */
 
 bool follow_owns(const struct attempt *attempt, const cJSON *pod);
 void follow_pod(struct attempt *attempt, const cJSON *pod, bool is_deleted); /* an event of a pod that it owns */

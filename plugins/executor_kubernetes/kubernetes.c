@@ -5,6 +5,7 @@
 #include "../bundled.h"
 #include "../run_params.h"
 #include "config.h"
+#include "decision.h"
 #include "engine.h"
 
 struct kubernetes {
@@ -51,9 +52,9 @@ static int32_t kubernetes_validate(void *self, const struct chronos_run *run, st
     return status;
 }
 
-/* `handle->name` "": the attempt is new. */
+/* `handle->name` "": the attempt is new. `decided` may be NULL. */
 static int32_t add_attempt(const struct kubernetes *kubernetes, const struct chronos_run *run, cJSON *template,
-                           const struct handle *handle, struct chronos_error *err)
+                           const struct handle *handle, const struct verdict *decided, struct chronos_error *err)
 {
     const char *timeout = run_param_text(run, "start_timeout");
     struct site *site = engine_site(kubernetes->engine);
@@ -67,6 +68,9 @@ static int32_t add_attempt(const struct kubernetes *kubernetes, const struct chr
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for the Kubernetes Job");
     }
     attempt->handle = *handle;
+    if (decided != NULL) {
+        attempt->verdict = *decided;
+    }
     if (handle->name[0] == '\0') {
         memcpy(attempt->handle.name, attempt->manifest.name, sizeof(attempt->handle.name));
     }
@@ -87,7 +91,7 @@ static int32_t kubernetes_start(void *self, const struct chronos_run *run, struc
     if (space != NULL) {
         struct handle handle = {0};
         (void)snprintf(handle.space, sizeof(handle.space), "%s", space);
-        status = add_attempt(kubernetes, run, template, &handle, err);
+        status = add_attempt(kubernetes, run, template, &handle, NULL, err);
     } else if (err->code == CHRONOS_INVALID) { /* only a result has a cause */
         struct verdict verdict = {.exit_code = -1};
         verdict_set(&verdict, CHRONOS_OUTCOME_FAILED, "refused", "%s", err->msg);
@@ -104,12 +108,13 @@ static int32_t kubernetes_attach(void *self, const struct chronos_run *run, uint
                                  const struct chronos_bytes *bytes, struct chronos_error *err)
 {
     struct handle handle;
+    struct verdict decided;
 
-    if (!handle_read(&handle, version, bytes)) {
+    if (!decision_read(&handle, &decided, version, bytes)) {
         return plugin_error(err, CHRONOS_INVALID, 0, "this version cannot read the handle of the Kubernetes Job");
     }
     cJSON *template = config_template(run, err);
-    const int32_t status = template != NULL ? add_attempt(self, run, template, &handle, err) : err->code;
+    const int32_t status = template != NULL ? add_attempt(self, run, template, &handle, &decided, err) : err->code;
     cJSON_Delete(template);
     return status;
 }
@@ -134,8 +139,9 @@ static void kubernetes_detach(void *self, uint64_t run_token)
 static void kubernetes_release(void *self, uint32_t version, const struct chronos_bytes *bytes)
 {
     struct handle handle;
+    struct verdict decided;
 
-    if (handle_read(&handle, version, bytes)) {
+    if (decision_read(&handle, &decided, version, bytes)) {
         engine_release(((struct kubernetes *)self)->engine, &handle);
     }
 }

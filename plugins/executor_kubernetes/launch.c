@@ -19,7 +19,7 @@ static void end_unstarted(void *arg)
     if (attempt->handle.uid[0] != '\0') {
         cleanup_delete(attempt->site, &attempt->handle, NULL);
     }
-    verdict_set(&attempt->verdict, CHRONOS_OUTCOME_CANCELLED, NULL, "%s", "");
+    attempt_set_interrupted(attempt, CHRONOS_OUTCOME_CANCELLED, "");
     attempt_complete(attempt);
 }
 
@@ -164,6 +164,25 @@ static void resume_job(void *arg)
     free(patch);
 }
 
+static void on_claimed(struct attempt *attempt, const struct answer *answer)
+{
+    attempt_trouble(attempt, NULL);
+    attempt->is_claimed = answer_is_ok(answer);
+    wait_for_quota(attempt, create_secret);
+}
+
+/* The wait for a quota can be so long that the sweep of any node would take the Kubernetes Job for an orphan. */
+static void claim_job(struct attempt *attempt)
+{
+    char path[API_PATH_SIZE], patch[UID_SIZE + 128];
+
+    (void)snprintf(patch, sizeof(patch),
+                   "{\"metadata\":{\"uid\":\"%s\",\"labels\":{\"" LABEL_SUSPENDED "\":\"waiting\"}}}",
+                   attempt->handle.uid);
+    handle_path(&attempt->handle, path);
+    attempt_ask(attempt, REQUEST_MERGE_PATCH, path, patch, on_claimed, create_secret);
+}
+
 static void on_secret(struct attempt *attempt, const struct answer *answer)
 {
     attempt_trouble(attempt, NULL);
@@ -171,7 +190,11 @@ static void on_secret(struct attempt *attempt, const struct answer *answer)
         resume_job(attempt);
     } else if (is_about_quota(answer)) {
         attempt_waits(attempt, WAITS_FOR_POD, answer->message);
-        wait_for_quota(attempt, create_secret);
+        if (attempt->is_claimed) {
+            wait_for_quota(attempt, create_secret);
+        } else {
+            claim_job(attempt);
+        }
     } else {
         refuse(attempt, "create the Secret", answer);
     }
@@ -202,6 +225,8 @@ void launch_committed(struct attempt *attempt)
 {
     if (attempt->phase == PHASE_COMMIT) {
         proceed(attempt, 0);
+    } else if (attempt->awaits_decision) {
+        follow_decided(attempt);
     }
 }
 
@@ -236,6 +261,10 @@ void launch_begin(struct attempt *attempt)
     const bool has_job = attempt->handle.uid[0] != '\0';
 
     attempt_begin_quiet(attempt);
+    if (attempt->verdict.outcome != 0) {
+        follow_decided(attempt);
+        return;
+    }
     attempt_enter(attempt, has_job ? PHASE_ATTACH : PHASE_CREATE);
     (has_job ? read_job : create_job)(attempt);
 }

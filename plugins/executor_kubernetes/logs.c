@@ -5,7 +5,7 @@
 
 #include <chronos/host.h>
 
-enum { LOGS_AFTER_CANCEL_MS = 30000 };
+enum { LOGS_AFTER_CANCEL_MS = 30000, LOGS_SAVE_MS = 5000 };
 
 static void on_data(void *arg, const char *data, size_t size)
 {
@@ -39,6 +39,27 @@ static void on_gap(void *arg)
 
 static void continue_to_end(struct attempt *attempt);
 
+static void end_save(void *arg)
+{
+    struct attempt *attempt = arg;
+    void (*next)(void *) = attempt->after_log;
+
+    attempt->after_log = NULL;
+    next(attempt);
+}
+
+void logs_save(struct attempt *attempt, void (*next)(void *))
+{
+    if (attempt->log == NULL || !pod_log_is_waiting(attempt->log)) {
+        next(attempt);
+        return;
+    }
+    attempt->after_log = next;
+    attempt->is_log_cut = !attempt->pod.is_log_whole;
+    timer_start(attempt->site->client, &attempt->step_timer, LOGS_SAVE_MS, end_save, attempt);
+    pod_log_finish(attempt->log);
+}
+
 static void on_end(void *arg, const char *lost)
 {
     struct attempt *attempt = arg;
@@ -46,8 +67,12 @@ static void on_end(void *arg, const char *lost)
     attempt->log = NULL;
     if (lost != NULL) {
         logs_mark_lost(attempt, lost);
+    } else if (attempt->is_log_cut) {
+        logs_mark_lost(attempt, "the log was not followed, so lines after the pod's deletion are missing");
     }
-    if (attempt->phase == PHASE_LOGS) {
+    if (attempt->after_log != NULL) {
+        end_save(attempt);
+    } else if (attempt->phase == PHASE_LOGS) {
         continue_to_end(attempt);
     }
 }

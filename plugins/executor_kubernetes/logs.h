@@ -5,6 +5,9 @@
 #include "attempt.h"
 
 void logs_update(struct attempt *attempt); /* after each change of attempt->pod */
+/* In STOP, before the pod is deleted: fetches a log that is not followed, for a limited time. Then calls `next` with
+ * the attempt, perhaps at once. */
+void logs_save(struct attempt *attempt, void (*next)(void *));
 /* Enters LOGS, reads the rest, and completes the attempt, perhaps at once. */
 void logs_finish(struct attempt *attempt);
 void logs_limit(struct attempt *attempt); /* in LOGS: what has not come soon is lost */

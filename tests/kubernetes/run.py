@@ -9,7 +9,7 @@ import unittest
 os.environ["CHRONOS_TEST_KUBERNETES"] = "short"
 import kube
 
-FILES = ["test_api", "test_executor", "test_chart", "test_pods"]
+FILES = ["test_api", "test_executor", "test_endings", "test_chart", "test_pods"]
 
 if __name__ == "__main__":
     kube.main(lambda: unittest.main(module=None, argv=sys.argv + FILES))

@@ -308,6 +308,11 @@ void pod_log_finish(struct pod_log *log)
     }
 }
 
+bool pod_log_is_waiting(const struct pod_log *log)
+{
+    return log->turn == NULL;
+}
+
 void pod_log_stop(struct pod_log *log)
 {
     if (log != NULL && log->is_busy) {

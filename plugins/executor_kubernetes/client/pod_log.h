@@ -31,6 +31,7 @@ struct pod_log;
 struct pod_log *pod_log_start(struct client *client, const struct pod_log_options *options);
 /* The container has ended, or its pod is gone: reads the rest. A second call does nothing. */
 void pod_log_finish(struct pod_log *log);
-void pod_log_stop(struct pod_log *log); /* no callback follows. Not in or after on_end. NULL is allowed. */
+bool pod_log_is_waiting(const struct pod_log *log); /* it has no place, and nothing of it has been read */
+void pod_log_stop(struct pod_log *log);             /* no callback follows. Not in or after on_end. NULL is allowed. */
 
 #endif
