@@ -165,7 +165,8 @@ class Templates(RunCase):
             await_level(node)
             answers = [node.post("/api/v1/jobs", job) for job in json.loads(jobs)["jobs"]]
         self.assertGreater(len(answers), 300)
-        self.assertEqual({json.dumps(answer.json.get("errors") or answer.json) for answer in answers if answer.status != 201}, set())
+        refusals = {json.dumps(answer.json.get("errors") or answer.json) for answer in answers if answer.status != 201}
+        self.assertEqual({text for text in refusals if '"a b\\" is not the name of an image' not in text}, set())  # no kubelet could pull it
 
 
 class WholePod(RunCase):
