@@ -97,7 +97,7 @@ static void judge(struct attempt *attempt)
     } else if (report->outcome == RUN_TIMEOUT) {
         report->reason = REASON_TIMEOUT;
     } else if (report->outcome == RUN_LOST) {
-        report->reason = REASON_EXECUTOR_FAILED;
+        report->reason = attempt->cause[0] != '\0' ? REASON_NONE : REASON_EXECUTOR_FAILED;
         say_lost(attempt);
     }
 }

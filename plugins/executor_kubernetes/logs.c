@@ -104,6 +104,17 @@ void logs_update(struct attempt *attempt)
     }
 }
 
+/* The API server ends a stream without an error when it loses the kubelet. */
+static void mark_if_node_lost(struct attempt *attempt)
+{
+    const bool is_node_lost =
+        verdict_is(&attempt->verdict, "node_lost") || verdict_is(&attempt->pod.verdict, "node_lost");
+
+    if (is_node_lost && attempt->log_step != LOG_NOT_BEGUN && !attempt->pod.is_log_whole && !attempt->is_output_lost) {
+        logs_mark_lost(attempt, "the pod's node is gone");
+    }
+}
+
 static void continue_to_end(struct attempt *attempt)
 {
     const char *failed = attempt->pod.failed_container;
@@ -116,6 +127,7 @@ static void continue_to_end(struct attempt *attempt)
     if (attempt->log != NULL) {
         pod_log_finish(attempt->log);
     } else {
+        mark_if_node_lost(attempt);
         attempt_complete(attempt);
     }
 }

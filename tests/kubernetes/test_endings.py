@@ -63,7 +63,8 @@ class Endings(EndingCase):
             wait_for(lambda: not self.objects("pods", run), "the pod to be gone")
         finally:
             self.node.start()
-        self.ends(run, "lost", "pod_deleted", attempt=1, output_lost=True)
+        found = self.ends(run, "lost", "pod_deleted", attempt=1, output_lost=True)
+        self.assertFalse(found.get("reason"))  # the plugin has not failed
 
     @kube.long
     def test_a_pod_seen_being_deleted_is_no_success(self):
@@ -74,8 +75,8 @@ class Endings(EndingCase):
         self.cluster.end_pod(pod, finishedAt=LONG_AGO)  # by the clock of its node, it ended before the deletion
         self.ends(run, "failed", "pod_deleted")
 
-    @kube.long
-    def test_a_cancel_fetches_a_log_that_is_not_followed(self):
+    def start_kubelet(self):
+        """The node "logs", on which each log is the line "hello"."""
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(self.cluster.ca_file, self.cluster.work / "tls.key")
         kubelet = self.enterContext(Gate(tls, lambda _: b"2026-01-01T00:00:00.000000000Z hello\n"))
@@ -84,6 +85,21 @@ class Endings(EndingCase):
             "addresses": [{"type": "InternalIP", "address": kube.OUTSIDE}],
             "daemonEndpoints": {"kubeletEndpoint": {"Port": kubelet.server.server_address[1]}}}})
         self.addCleanup(self.cluster.delete, "/api/v1/nodes/logs")
+
+    @kube.long
+    def test_the_log_of_a_dead_node_is_marked(self):
+        self.start_kubelet()
+        run = self.start(template(("a", "true"), nodeName="logs"), retry_policy=RETRY)
+        pod = self.pod(run)
+        self.set_state(pod, "Running", running={})
+        self.prints(run, "hello")
+        self.set_status(pod, phase="Failed", conditions=[{"type": "DisruptionTarget", "status": "True", "reason": "DeletionByPodGC"}])
+        self.ends(run, "lost", "node_lost", attempt=1, output_lost=True)
+        self.assertEqual(self.output(run), "hello\n[chronos: log lost: the pod's node is gone]\n")
+
+    @kube.long
+    def test_a_cancel_fetches_a_log_that_is_not_followed(self):
+        self.start_kubelet()
         followed, other = (self.start(template(("a", "true"), nodeName="logs")) for _ in range(2))
         self.set_state(self.pod(followed), "Running", running={})
         self.prints(followed, "hello")
