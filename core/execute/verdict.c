@@ -97,7 +97,8 @@ static void judge(struct attempt *attempt)
     } else if (report->outcome == RUN_TIMEOUT) {
         report->reason = REASON_TIMEOUT;
     } else if (report->outcome == RUN_LOST) {
-        report->reason = attempt->cause[0] != '\0' ? REASON_NONE : REASON_EXECUTOR_FAILED;
+        const bool is_work_lost = attempt->detaching != NULL && attempt->cause[0] != '\0';
+        report->reason = is_work_lost ? REASON_NONE : REASON_EXECUTOR_FAILED;
         say_lost(attempt);
     }
 }
