@@ -300,6 +300,13 @@ enum {
     AUDIT_CHANGE_MAX = 64 * 1024, /* bytes of all of them; beyond it the log has size and hash of all */
     API_CHECKS_MAX = 1024,        /* jobs that wait for the check of their executor; beyond it OVERLOADED */
 
+    /* Search in output. */
+    SEARCHES_MAX = 4,      /* that one node answers at once; beyond it OVERLOADED */
+    SEARCH_TEXT_MAX = 256, /* bytes of the text to find */
+    SEARCH_MATCHES_DEFAULT = 200,
+    SEARCH_MATCHES_MAX = 100000, /* of one search */
+    SEARCH_LINE_MAX = 400,       /* bytes of a line that a match shows */
+
     /* Node links: what a peer or an unknown client can make a node store. */
     TRANSPORT_HELLO_MAX = 4096,    /* bytes of a frame before the sender has identified itself */
     TRANSPORT_FRAME_MAX = 4 << 20, /* bytes of any other frame */
