@@ -8,8 +8,6 @@ import {Guard, pageOf, Said} from "./parts/parts.js";
 import {Overview} from "./views/overview.js";
 import {Jobs} from "./views/jobs.js";
 import {Job} from "./views/job.js";
-import {Run} from "./views/run.js";
-import {Cluster} from "./views/cluster.js";
 import {SignIn} from "./views/signin.js";
 
 /**
@@ -20,7 +18,7 @@ const VIEWS = [
   [/^$/, Overview],
   [/^jobs$/, Jobs],
   [/^new$/, later("Editor"), "editor"],
-  [/^cluster$/, Cluster],
+  [/^cluster$/, later("Cluster")],
   [/^jobs\/(\w[\w.:-]*)$/, Job],
   [/^jobs\/(\w[\w.:-]*)\/edit$/, later("Editor"), "editor"],
   [/^jobs\/(\w[\w.:-]*)\/backfill$/, later("Backfill"), "operator"],
@@ -30,7 +28,7 @@ const VIEWS = [
   [/^jobs\/(\w[\w.:-]*)\/calls$/, later("Calls")],
   [/^rounds\/(\w+)$/, later("RoundView")],
   [/^rounds$/, later("Rounds")],
-  [/^runs\/(\w+)$/, Run],
+  [/^runs\/(\w+)$/, later("Run")],
   [/^runs$/, later("Runs")],
   [/^hosts$/, later("Hosts")],
   [/^hosts\/([^/]+)$/, later("Host")],

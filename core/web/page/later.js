@@ -1,13 +1,11 @@
 // Entry of the second script: parts/later.js loads it when somebody opens one of these views or parts.
-export {Attempts} from "./parts/attempts.js";
 export {Decide, Paused} from "./parts/decide.js";
-export {Ended, Repaired} from "./parts/ended.js";
 export {Adopt} from "./views/adopt.js";
 export {Audit} from "./views/audit.js";
 export {Backfill} from "./views/backfill.js";
-export {Backups} from "./views/backups.js";
 export {Calendar, Calendars} from "./views/calendars.js";
 export {Calls} from "./views/calls.js";
+export {Cluster} from "./views/cluster.js";
 export {Copies, JobCopies} from "./views/copies.js";
 export {Cron, CronEntry} from "./views/cron.js";
 export {Editor} from "./views/editor.js";
@@ -21,6 +19,7 @@ export {Once, Trigger} from "./views/once.js";
 export {NewPause, Pauses} from "./views/pauses.js";
 export {Pipeline, Rounds} from "./views/pipeline.js";
 export {RoundView} from "./views/round.js";
+export {Run} from "./views/run.js";
 export {Runs} from "./views/runs.js";
 export {Sessions} from "./views/sessions.js";
 export {Settings} from "./views/settings.js";

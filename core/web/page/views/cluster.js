@@ -2,11 +2,9 @@
 import {Fragment, h, useState} from "../h.js";
 import {may, useApi} from "../api.js";
 import {about, count, distance, duration} from "../words.js";
-import {later} from "../parts/later.js";
 import {act, Action, Confirm, Mark, pageOf, say, Title, Waiting} from "../parts/parts.js";
 import {PauseNotices, usePauses} from "../parts/pauses.js";
-
-const Backups = later("Backups");
+import {Backups} from "./backups.js";
 
 const ROLES = {
   Leader: "leads",

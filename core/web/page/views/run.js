@@ -3,7 +3,8 @@ import {Fragment, h, useEffect, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {about, beyondExit, distance, duration, isAway, kind, owner, sentence, when} from "../words.js";
 import {Approval, decision} from "../parts/approval.js";
-import {Later} from "../parts/later.js";
+import {Attempts} from "../parts/attempts.js";
+import {Ended, Repaired} from "../parts/ended.js";
 import {Action, cancel, disable, Facts, joined, Mark, RunLinks, Title, Waiting} from "../parts/parts.js";
 import {Output} from "../parts/output-box.js";
 import {GiveUp, polling, Rollout, RolloutActions} from "../parts/rollout.js";
@@ -59,7 +60,7 @@ function Actions({run, cause, now}) {
   return h(Fragment, null,
     run.hosts?.total > 0 && h(RolloutActions, {run}),
     isLive && run.host && h(LostHost, {run}),
-    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : h(Later, {part: "Ended", run, cause, now}),
+    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : h(Ended, {run, cause, now}),
     h(Action, {onClick: () => disable(run.job_name)}, "Disable the job"),
   );
 }
@@ -81,7 +82,7 @@ export function Run({name: id, query, now}) {
   return h(Fragment, null,
     h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href}, name)),
     h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
-    cause.path && h(Later, {part: "Repaired", run, cause, now}),
+    cause.path && h(Repaired, {run, cause, now}),
     h(Facts, {of: facts(run, good, now)}),
     h(Approval, {run, now}),
     h(Values, {title: "Parameters", of: run.params}),
@@ -89,6 +90,6 @@ export function Run({name: id, query, now}) {
     run.hosts?.stopped && h("p", {className: "notice"}, "Too many hosts have failed, so the rollout has stopped: no further host starts."),
     run.hosts ? h(Rollout, {run, first: query.get("host"), now}) : h(Output, {run}),
     h(Round, {run, now}),
-    run.attempts.length > 1 && h(Later, {part: "Attempts", run, now}),
+    run.attempts.length > 1 && h(Attempts, {run, now}),
   );
 }
