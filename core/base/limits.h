@@ -197,10 +197,12 @@ enum {
     ATTEMPTS_KEPT = 10,          /* attempts in the history of one run; the middle ones are dropped */
     APPROVAL_COMMENT_MAX = 1000, /* bytes */
     RUN_ERROR_MAX = 512,         /* bytes of a run's error message */
+    RUN_HANDLE_MAX = 1024,       /* bytes of the handle of an attempt */
+    RUN_WAITING_FOR_MAX = 512,   /* bytes of the sentence that says why an attempt waits */
+    RUN_CAUSE_MAX = 32,          /* bytes of the cause of an attempt's end */
+    EXPECT_TEXTS_MAX = 16,       /* texts in each list of `expect` */
+    EXPECT_TEXT_MAX = 256,       /* bytes of one of them */
     /* Bytes of the shortest secret that is masked in output, and of all secrets of a run with their encodings. */
-    RUN_HANDLE_MAX = 1024,     /* bytes of the handle of an attempt */
-    RUN_WAITING_FOR_MAX = 512, /* bytes of the sentence that says why an attempt waits */
-    RUN_CAUSE_MAX = 32,        /* bytes of the cause of an attempt's end */
     RUN_SECRET_MIN = 6,
     RUN_SECRETS_BYTES_MAX = 32 << 20,
     REPLICATED_OUTPUT_MAX = 64 * 1024,

@@ -344,9 +344,10 @@ struct run_report {
      * it is FINISHED. REPORT_STARTED after an attach keeps the start time. */
     uint32_t attachment;
     uint32_t handle_version;
-    struct bytes handle; /* HANDLE: 1 to RUN_HANDLE_MAX bytes; the report is void otherwise */
-    struct bytes cause;  /* FINISHED: at most RUN_CAUSE_MAX of a-z, 0-9 and _; anything else counts as none */
-    bool is_output_lost; /* FINISHED: the executor could not get all of the output */
+    struct bytes handle;    /* HANDLE: 1 to RUN_HANDLE_MAX bytes; the report is void otherwise */
+    struct bytes cause;     /* FINISHED: at most RUN_CAUSE_MAX of a-z, 0-9 and _; anything else counts as none */
+    bool is_output_lost;    /* FINISHED: the executor could not get all of the output */
+    struct run_usage usage; /* FINISHED; a negative value counts as 0 */
 };
 void report_encode(const struct run_report *items, uint32_t count, struct buffer *out);
 

@@ -269,6 +269,11 @@ struct job_row {
 void job_row_encode(const struct job_row *row, struct buffer *out);
 must_use enum status job_row_decode(struct bytes row, struct job_row *ret, struct error *err);
 
+/* What an attempt has used (level 3). 0: unknown; a known time is at least 1. */
+struct run_usage {
+    int64_t cpu_ms, peak_memory_bytes;
+};
+
 /* One attempt that has ended. */
 struct attempt_record {
     uint32_t attempt;
@@ -279,6 +284,9 @@ struct attempt_record {
     char error[ERROR_TEXT_SIZE];
     char cause[RUN_CAUSE_MAX + 1]; /* level 3: as in struct run_report */
     bool is_output_lost;
+    bool has_output_bytes; /* level 3: a report has ended it */
+    int64_t output_bytes;
+    struct run_usage usage; /* that of the newest attempt is the run's */
 };
 
 /* Table `open`, key = execution id (16 bytes): a run that has not ended. */

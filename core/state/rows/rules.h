@@ -128,6 +128,7 @@ struct run_extras {
     struct bytes triggered_by; /* one text: who asked for this very run; empty: nobody, or not known */
     struct run_attachment attachment;
     struct bytes causes; /* only inside the codec: `cause` and `is_output_lost` of the run's history */
+    struct bytes usages; /* likewise: `output_bytes` and `usage` */
 };
 enum { ON_ONE_HOST = 1, ON_ALL_HOSTS = 2 };
 enum { WARNED_AT_LEVEL_2 = 1, WARNED_AS_SLOW = 2 /* it counts in the job's row of `health` */ };
