@@ -87,6 +87,8 @@ enum {
     SWEEP_DELETE_MAX = 512,     /* runs deleted by one entry */
     SWEEP_EXAMINE_MAX = 4096,   /* runs read by the same entry */
     HISTORY_SEARCH_MAX = 1000,  /* newest runs of a job among which retention keeps its newest success and failure */
+    TRENDS_DAYS_MAX = 400,      /* days that trends reach back, today included */
+    TREND_EDITS_MAX = 8,        /* edits of a job that trends mark on one day: the first ones and the newest */
     PROPOSE_DEADLINE_MS = 5000, /* after that the client gets 504 OUTCOME_UNKNOWN */
     /* Election timeouts without a leader before "no quorum" is reported: an election may take some. */
     NO_QUORUM_ELECTIONS = 3,

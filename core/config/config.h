@@ -79,6 +79,7 @@ struct config {
         uint32_t executions_per_job;
         uint32_t executions_kept;
         int64_t executions_max_bytes;
+        int64_t trends_max_bytes;
     } storage;
     struct {
         char *directory; /* default: beside the program, ../lib/chronos/plugins */

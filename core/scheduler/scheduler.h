@@ -25,7 +25,8 @@ struct scheduler_config {
     uint32_t executions_per_job;
     uint32_t executions_kept; /* of each job, at any age; 0: none */
     uint64_t executions_max_bytes;
-    uint64_t seed; /* for execution ids; 0: from the system */
+    uint64_t trends_max_bytes; /* 0: no limit */
+    uint64_t seed;             /* for execution ids; 0: from the system */
     /* Whether the job has one of the names (texts, members.h; empty: any) and all tags. NULL: no notifier that
      * chooses jobs applies to any. */
     bool (*selects)(void *arg, uint64_t serial, struct bytes names, struct bytes tags);

@@ -99,6 +99,7 @@ enum {
     COMMAND_FIELD_FOUND = COMMAND_FIELD_OWN,       /* of NODE_UP: surviving runs, {id execution, u32 attempt}, packed */
     COMMAND_FIELD_AUDIT = COMMAND_FIELD_OWN,       /* of SWEEP: i64, deletes rows of `audit` that are older */
     COMMAND_FIELD_KEPT = COMMAND_FIELD_OWN + 1,    /* of SWEEP: u32, see sweep_add_kept */
+    COMMAND_FIELD_TRENDS = COMMAND_FIELD_OWN + 2,  /* of SWEEP: u64, see sweep_add_trends */
     COMMAND_FIELD_TAIL = COMMAND_FIELD_OWN,        /* of PING: ping.tail */
     COMMAND_FIELD_RID = COMMAND_FIELD_OWN + 1,     /* of PING: i64, ping.rid */
     COMMAND_FIELD_TIMES = COMMAND_FIELD_OWN,       /* of FOLLOW: struct source_times for each event */
@@ -388,6 +389,9 @@ void sweep_add_audit(struct buffer *command, int64_t before_ms); /* level 2 */
 /* Level 3, after sweep_add_audit: `before_ms` spares the newest `count` runs of each existing job, and its newest
  * success and failure. */
 void sweep_add_kept(struct buffer *command, uint32_t count);
+/* Level 3, after the other fields: deletes the oldest days of trends while they have more than `max_bytes`. Days beyond
+ * TRENDS_DAYS_MAX go without it. */
+void sweep_add_trends(struct buffer *command, uint64_t max_bytes);
 
 /* RESTORE: the first command on a state that was loaded to found a new cluster. Afterwards no due time up to now gets a
  * run (unless keep_marks), no run is open, and no node has a session. It publishes no changes. */

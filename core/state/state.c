@@ -75,6 +75,7 @@ static const struct {
     [META_CLOCK_BEHIND] = {meta_clock_behind, META_CLOCK_BEHIND_SIZE},
     [META_RESTORES] = {meta_restores, RESTORES_SIZE},
     [META_FENCING] = {meta_fencing, META_FENCING_SIZE},
+    [META_TRENDS_BYTES] = {"trends_bytes", 8},
 };
 
 const char *state_table_name(enum state_table table)
@@ -227,6 +228,15 @@ static enum status get_clock_behind(const struct state *state, struct store_txn 
     return status;
 }
 
+static enum status get_trends_bytes(const struct state *state, struct store_txn *txn, uint64_t *ret, struct error *err)
+{
+    struct bytes row = {.size = 0};
+    enum status status = get_optional_meta(state, txn, meta_rows[META_TRENDS_BYTES].name, 8, &row, err);
+    if (!status)
+        *ret = row.size > 0 ? load_le64(row.data) : 0;
+    return status;
+}
+
 enum status state_read_meta(const struct state *state, struct store_txn *txn, struct state_meta *ret, struct error *err)
 {
     uint8_t applied[META_APPLIED_SIZE];
@@ -239,6 +249,9 @@ enum status state_read_meta(const struct state *state, struct store_txn *txn, st
     }
     uint32_t feature_level = 1;
     int64_t clock_behind_ms = 0;
+    uint64_t trends_bytes = 0;
+    if (!status)
+        status = get_trends_bytes(state, txn, &trends_bytes, err);
     if (!status)
         status = get_feature_level(state, txn, &feature_level, err);
     if (!status)
@@ -253,6 +266,7 @@ enum status state_read_meta(const struct state *state, struct store_txn *txn, st
         .executions_count = counters[2],
         .jobs_count = counters[3],
         .idempotency_count = counters[4],
+        .trends_bytes = trends_bytes,
         .feature_level = feature_level,
         .clock_behind_ms = clock_behind_ms,
     };
@@ -297,7 +311,11 @@ static enum status put_applied(const struct state *state, struct store_txn *txn,
 enum status state_write_meta(const struct state *state, struct store_txn *txn, const struct state_meta *meta,
                              struct error *err)
 {
+    uint8_t row[8];
     enum status status = put_applied(state, txn, meta, err);
+    store_le64(row, meta->trends_bytes);
+    if (!status && meta->trends_bytes != state->meta.trends_bytes)
+        status = put_meta(state, txn, meta_rows[META_TRENDS_BYTES].name, row, sizeof row, err);
     return status ? status : put_counters(state, txn, meta, false, err);
 }
 

@@ -256,6 +256,7 @@ enum state_table {
     STATE_CALLS,  /* state/calls/calls.h */
     STATE_TABLE_COUNT,
     STATE_INVENTORY = STATE_COPIES,         /* the first byte of a key tells them apart */
+    STATE_TRENDS = STATE_COPIES,            /* likewise; state/trends/trends.h */
     STATE_TABLES_RELEASED = STATE_RESOURCES /* those of feature level 1 */
 };
 const char *state_table_name(enum state_table table);

@@ -36,6 +36,7 @@ enum state_meta_row {
     META_CLOCK_BEHIND,
     META_RESTORES,
     META_FENCING,
+    META_TRENDS_BYTES,
     META_REMOVED /* one for each name */,
     META_ROW_COUNT
 };
@@ -49,6 +50,7 @@ struct state_meta {
     uint64_t executions_count;
     uint64_t jobs_count;
     uint64_t idempotency_count;
+    uint64_t trends_bytes;   /* no row: 0 */
     uint32_t feature_level;  /* in force; the entry that raises it writes the row; no row: level 1 */
     uint32_t notifier_count; /* in no row: counted in `names` when the state is opened */
     int64_t clock_behind_ms; /* the entry that changes it writes the row; no row: no REWIND yet */
