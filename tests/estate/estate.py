@@ -67,7 +67,8 @@ class Estate(contextlib.ExitStack):
         for node in cluster.nodes:
             node.environment.update(self.shim)
             node.config = node.config.replace("1000ms", "5s")
-        self.node = self.enter_context(cluster).leader()
+        self.cluster = self.enter_context(cluster)
+        self.node = cluster.leader()
         self.connection = http.client.HTTPConnection("127.0.0.1", self.node.port, timeout=DEADLINE_S)
         wait_for(lambda: self.node.status()["feature_level"] >= 3, "the feature level to rise")
 
