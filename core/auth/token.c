@@ -64,7 +64,7 @@ bool token_name_is_valid(struct bytes name)
         !is_alphanumeric(text[name.size - 1]))
         return false;
     for (size_t i = 0; i < name.size; i++)
-        if (!is_alphanumeric(text[i]) && text[i] != '-' && text[i] != '_' && text[i] != '.')
+        if (!is_alphanumeric(text[i]) && memchr("-_.@+", text[i], 5) == NULL)
             return false;
     return true;
 }

@@ -26,8 +26,8 @@ must_use enum status token_digest(struct bytes token, uint8_t out[TOKEN_DIGEST_S
 void token_digest_format(const uint8_t digest[TOKEN_DIGEST_SIZE], char out[TOKEN_DIGEST_TEXT_SIZE]);
 /* Accepts exactly 64 hexadecimal digits, upper or lower case. */
 bool token_digest_parse(struct bytes text, uint8_t out[TOKEN_DIGEST_SIZE]);
-/* Names of tokens follow the rule for node names: letters, digits, "-", "_" and "."; a letter or digit first and last;
- * at most TOKEN_NAME_MAX bytes. */
+/* Names of tokens and people can be e-mail addresses: letters, digits and "-_.@+"; a letter or digit first and last; at
+ * most TOKEN_NAME_MAX bytes. */
 bool token_name_is_valid(struct bytes name);
 
 #endif

@@ -49,11 +49,10 @@ static enum status parse_token(const struct source *source, struct bytes line, s
     struct bytes name = trimmed((struct bytes){line.data, size});
     struct bytes digest = trimmed((struct bytes){colon + 1, line.size - size - 1});
     if (!token_name_is_valid(name))
-        return error_set(
-            err, STATUS_INVALID,
-            "%s:%u: the text before the colon is not a name; use letters, digits, \"-\", \"_\" and \".\", a letter "
-            "or digit first and last, at most %d bytes",
-            source->label, source->line, TOKEN_NAME_MAX);
+        return error_set(err, STATUS_INVALID,
+                         "%s:%u: the text before the colon is not a name; use letters, digits and \"-_.@+\", a letter "
+                         "or digit first and last, at most %d bytes",
+                         source->label, source->line, TOKEN_NAME_MAX);
     if (!token_digest_parse(digest, ret->digest))
         return error_set(
             err, STATUS_INVALID,

@@ -121,7 +121,7 @@ static bool take_user(struct loader *loader, const struct config_key *key, const
         return false;
     if (!token_name_is_valid((struct bytes){value->key, strlen(value->key)}))
         return loader_refuse(loader, reader.path.text, value->line,
-                             "is not a name; use letters, digits, \"-\", \"_\" and \".\", a letter or digit first and "
+                             "is not a name; use letters, digits and \"-_.@+\", a letter or digit first and "
                              "last, at most %d bytes",
                              TOKEN_NAME_MAX);
     if (value->kind != TREE_MAPPING)

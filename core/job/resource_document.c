@@ -19,8 +19,9 @@ void resource_check_name(const struct fields *fields, const char *name)
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
     const char *given = field_string(fields, "name", name);
     if (name[0] == '.' || name[0] == '-' || name[0] == '\0' || name[strspn(name, allowed)] != '\0')
-        field_refuse(fields, "name",
-                     "has letters, digits, \".\", \"_\" and \"-\", and begins with a letter, a digit or \"_\"");
+        field_refuse(
+            fields, "name",
+            "must have only letters, digits, \".\", \"_\" and \"-\", and begin with a letter, a digit or \"_\"");
     else if (strcmp(given, name) != 0)
         field_refuse(fields, "name", "must be the one in the path, \"%s\"", name);
 }

@@ -54,7 +54,7 @@ static const char *read_name(const struct fields *fields)
         field_refuse(fields, "name", "is required");
     else if (name != NULL && !token_name_is_valid((struct bytes){name, strlen(name)}))
         field_refuse(fields, "name",
-                     "has letters, digits, \"-\", \"_\" and \".\", a letter or digit first and last, and at most %d "
+                     "must have only letters, digits and \"-_.@+\", a letter or digit first and last, and at most %d "
                      "bytes",
                      TOKEN_NAME_MAX);
     else if (name != NULL && bearer_is_local_name(name))

@@ -213,8 +213,8 @@ static enum status read_name(const struct host_change *change, struct state_view
     const char *name = field_string(&change->body, "name", "");
     struct host_token other;
     if (!token_name_is_valid((struct bytes){name, strlen(name)}))
-        return error_set_field(err, STATUS_INVALID, "/name",
-                               "must have 1 to %d letters, digits, \"-\", \"_\" and \".\"", TOKEN_NAME_MAX);
+        return error_set_field(err, STATUS_INVALID, "/name", "must have 1 to %d letters, digits and \"-_.@+\"",
+                               TOKEN_NAME_MAX);
     memcpy(token->name, name, strlen(name) + 1);
     const enum status status = state_find_host_token(view, name, &other, err);
     if (status == STATUS_OK)

@@ -31,7 +31,7 @@ static void check_name(const struct fields *fields, const char *name)
 {
     const char *given = field_string(fields, "name", name);
     if (!variable_name_is_valid(name))
-        field_refuse(fields, "name", "has letters, digits and \"_\", no digit first, and at most %d bytes",
+        field_refuse(fields, "name", "must have only letters, digits and \"_\", no digit first, and at most %d bytes",
                      JOB_NAME_MAX);
     else if (strcmp(given, name) != 0)
         field_refuse(fields, "name", "must be the one in the path, \"%s\"", name);

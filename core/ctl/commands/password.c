@@ -69,7 +69,7 @@ static int run_token_password(struct invocation *invocation)
     enum role role = ROLE_VIEWER;
     struct error err;
     if (!token_name_is_valid((struct bytes){name, strlen(name)}))
-        return complain_usage("\"%s\" is not a name; use letters, digits, \"-\", \"_\" and \".\", a letter or digit "
+        return complain_usage("\"%s\" is not a name; use letters, digits and \"-_.@+\", a letter or digit "
                               "first and last, at most %d bytes",
                               name, TOKEN_NAME_MAX);
     if (text != NULL && !role_parse(text, &role))

@@ -30,7 +30,7 @@ static bool make_line(const char *name, struct bytes token, char out[LINE_SIZE])
 static int refuse_name(const char *name)
 {
     return complain_usage(
-        "\"%s\" is not a name for a token; use letters, digits, \"-\", \"_\" and \".\", a letter or digit first and "
+        "\"%s\" is not a name for a token; use letters, digits and \"-_.@+\", a letter or digit first and "
         "last, at most %d bytes",
         name, TOKEN_NAME_MAX);
 }

@@ -75,8 +75,9 @@ static void test_digest(void **state)
 
 static void test_names(void **state)
 {
-    static const char *const good[] = {"a", "ci", "Grafana-2", "alice.example_org", "0"};
-    static const char *const bad[] = {"", "-a", "a-", ".a", "a.", "_a", "a b", "a:b", "a/b", "\xc3\xa9", "a\nb", "#a"};
+    static const char *const good[] = {"a", "ci", "Grafana-2", "alice.example_org", "0", "a+b@example.org"};
+    static const char *const bad[] = {"",    "-a",  "a-",       ".a",   "a.", "_a", "a b",
+                                      "a:b", "a/b", "\xc3\xa9", "a\nb", "#a", "a@"};
     char name[TOKEN_NAME_MAX + 2];
     (void)state;
     for (size_t i = 0; i < sizeof good / sizeof *good; i++)

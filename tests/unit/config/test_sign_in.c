@@ -35,9 +35,9 @@ static void test_wrong_users(void **state)
         {"auth: {users: ana}",
          AT "users: must be a map in the file, such as {ana: {password_hash: ..., role: viewer}}"},
         {"auth: {users: {ana: x}}", AT "users.ana: must be a group with password_hash and role, not a single value"},
-        {"auth: {users: {\"a b\": {password_hash: " HASH ", role: viewer}}}", AT
-         "users.a b: is not a name; use letters, digits, \"-\", \"_\" and \".\", a letter or digit first and last, at "
-         "most 63 bytes"},
+        {"auth: {users: {\"a b\": {password_hash: " HASH ", role: viewer}}}",
+         AT "users.a b: is not a name; use letters, digits and \"-_.@+\", a letter or digit first and last, at "
+            "most 63 bytes"},
         {"auth: {users: {ana: {role: viewer}}}",
          AT "users.ana.password_hash: is missing; `chronosctl token password NAME` makes one"},
         {"auth: {users: {ana: {password_hash: hunter2, role: viewer}}}",
