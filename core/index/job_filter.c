@@ -141,12 +141,12 @@ enum status job_filter_matches_run(const struct job_filter *filter, struct state
     char node[NODE_TEXT_SIZE];
     struct job_marks marks;
     *ret = true;
-    if (!filter->has_status && filter->node[0] == '\0')
+    if (filter->statuses == 0 && filter->node[0] == '\0')
         return STATUS_OK;
     enum status status = state_get_marks(view, serial, &marks, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, STATUS_CORRUPT, "a job has no marks");
-    *ret = status == STATUS_OK && (!filter->has_status || marks.last_status == filter->status);
+    *ret = status == STATUS_OK && (filter->statuses == 0 || (filter->statuses >> marks.last_status & 1) != 0);
     if (!*ret || filter->node[0] == '\0')
         return status;
     status = last_run_node(view, &marks, node, err);

@@ -18,8 +18,7 @@ struct job_filter {
     } tags[TAG_FILTERS_MAX];
     struct scope scope; /* of the caller */
     /* Of the last run: */
-    bool has_status;
-    enum run_status status;
+    uint32_t statuses;         /* a bit for each; 0: any */
     char node[NODE_TEXT_SIZE]; /* "": any */
 };
 

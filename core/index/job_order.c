@@ -442,30 +442,35 @@ static const struct order_item *step(struct merged *merged)
     return first;
 }
 
+static bool wants_status(const struct job_order_query *query, int status)
+{
+    return query->statuses == 0 || (query->statuses >> status & 1) != 0;
+}
+
 static bool wants(const struct job_order *order, const struct job_order_query *query, uint16_t node, uint64_t serial)
 {
-    if (!query->has_status && node == 0)
+    if (query->statuses == 0 && node == 0)
         return true;
     const struct place *place = place_of(order, serial);
-    return place != NULL && (!query->has_status || place->status == query->status) &&
-           (node == 0 || place->node == node);
+    return place != NULL && wants_status(query, place->status) && (node == 0 || place->node == node);
 }
 
 /* The smallest orders that have all jobs of the query. */
 static void choose(const struct job_order *order, const struct job_order_query *query, uint16_t node,
                    struct merged *ret)
 {
-    const struct order *of_status = query->has_status ? &order->by_status[query->status] : NULL;
+    size_t of_statuses = 0;
+    for (int i = 0; i < RUN_STATUS_COUNT; i++)
+        of_statuses += wants_status(query, i) ? order->by_status[i].count : 0;
     const struct order *of_node = node != 0 ? &order->by_node[node - 1] : NULL;
     if (query->by_next)
         merge(ret, &order->by_next, query->from);
-    else if (of_node != NULL && (of_status == NULL || of_node->count < of_status->count))
+    else if (of_node != NULL && of_node->count < of_statuses)
         merge(ret, of_node, query->from);
-    else if (of_status != NULL)
-        merge(ret, of_status, query->from);
     else
         for (int i = 0; i < RUN_STATUS_COUNT; i++)
-            merge(ret, &order->by_status[i], query->from);
+            if (wants_status(query, i))
+                merge(ret, &order->by_status[i], query->from);
 }
 
 uint32_t job_order_take(const struct job_order *order, const struct job_order_query *query, struct order_item *out,

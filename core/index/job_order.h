@@ -16,9 +16,8 @@ void job_order_forget(struct job_order *order); /* call it before the last runs 
 bool job_order_is_ready(struct job_order *order, bool with_nodes);
 
 struct job_order_query {
-    bool by_next; /* the next run, the soonest first; otherwise the last run, the newest first */
-    bool has_status;
-    enum run_status status; /* of the last run */
+    bool by_next;           /* the next run, the soonest first; otherwise the last run, the newest first */
+    uint32_t statuses;      /* of the last run, a bit for each; 0: any */
     const char *node;       /* of the last run; "": any */
     struct order_item from; /* where the page begins; JOB_ORDER_BEGIN */
     uint32_t most;

@@ -4,20 +4,8 @@
 #include <string.h>
 
 #include "api/request/context.h"
+#include "api/request/list_filters.h"
 #include "api/request/query.h"
-
-static enum status read_status(const struct http_request *request, struct job_filter *filter, struct error *err)
-{
-    char text[32];
-    enum status status = query_text(request, "last_status", text, sizeof text, err);
-    if (status != STATUS_OK || text[0] == '\0')
-        return status;
-    filter->has_status = true;
-    if (run_status_parse(text, &filter->status) && run_status_terminal(filter->status) && filter->status != RUN_SKIPPED)
-        return STATUS_OK;
-    return error_set(err, STATUS_MALFORMED,
-                     "query parameter last_status is one of success, failed, timeout, cancelled, lost");
-}
 
 static enum status read_tags(const struct http_request *request, struct job_filter *filter, struct error *err)
 {
@@ -54,6 +42,7 @@ enum status job_filter_parse(const struct http_request *request, struct job_filt
     if (status == STATUS_OK)
         status = query_text(request, "node", filter->node, sizeof filter->node, err);
     if (status == STATUS_OK)
-        status = read_status(request, filter, err);
+        status = query_statuses(request, "last_status", STATUSES_ALL & ~(STATUSES_OPEN | 1 << RUN_SKIPPED),
+                                &filter->statuses, err);
     return status == STATUS_OK ? read_tags(request, filter, err) : status;
 }

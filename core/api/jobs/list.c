@@ -174,7 +174,7 @@ static enum status write_stored(struct list *list, const struct job_key *key, co
 
 static bool selects_runs(const struct job_filter *filter)
 {
-    return filter->has_status || filter->node[0] != '\0';
+    return filter->statuses != 0 || filter->node[0] != '\0';
 }
 
 static enum status matches_runs(struct list *list, uint64_t serial, bool *ret)
@@ -361,8 +361,7 @@ static bool ask_order(struct list *list)
 {
     const struct job_order_query query = {
         .by_next = list->order == BY_NEXT_RUN,
-        .has_status = list->filter.has_status,
-        .status = list->filter.status,
+        .statuses = list->filter.statuses,
         .node = list->filter.node,
         .from = list->page.cursor_size > 0 ? read_item(list->page.cursor) : JOB_ORDER_BEGIN,
         .most = job_filter_reads_jobs(&list->filter) || list->wanted_health != 0 ? SCAN_ROWS_MAX : list->page.limit,

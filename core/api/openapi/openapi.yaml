@@ -211,7 +211,7 @@ routes:
       enabled: boolean
       executor: text - name of the executor
       tag.KEY: map 0..8 of text - value of a tag, such as tag.team=backend; all must match
-      last_status: success|failed|timeout|cancelled|lost - status of the newest ended run
+      last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the member that had the newest run
       sort: name|created_at|last_run|next_run - created_at is oldest first, last_run newest first, next_run soonest first; default name, or last_run with last_status or node
       health: text - one or more of HealthState, with commas between them
@@ -236,7 +236,7 @@ routes:
       enabled: boolean
       executor: text - name of the executor
       tag.KEY: map 0..8 of text - value of a tag, such as tag.team=backend; all must match
-      last_status: success|failed|timeout|cancelled|lost - status of the newest ended run
+      last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the member that had the newest run
     "200": application/x-ndjson
   POST /api/v1/jobs:import:
@@ -412,7 +412,7 @@ routes:
     summary: The runs of a job, newest first
     takes: limit cursor
     query:
-      status: RunStatus
+      status: text - a RunStatus, or several with commas
       trigger: RunTrigger
       job: text - another name for the job; the path has it already
       since: time - scheduled_time at or after it
@@ -458,7 +458,7 @@ routes:
     summary: The runs of all jobs, newest first
     takes: limit cursor
     query:
-      status: RunStatus
+      status: text - a RunStatus, or several with commas
       trigger: RunTrigger
       job: text - id or name
       since: time - scheduled_time at or after it
@@ -504,6 +504,7 @@ routes:
     takes: limit cursor
     query:
       job: text - id or name
+      tag.KEY: map 0..8 of text - value of a current tag of the job; all must match
     "200": ApprovalPage
     refuses: 404
   POST /api/v1/executions/{execution}/approve:
@@ -538,7 +539,8 @@ routes:
     takes: limit cursor
     query:
       job: text - name or id; lists the rounds with a step of this job, and its single runs
-      status: RoundStatus
+      status: text - a RoundStatus, or several with commas
+      tag.KEY: map 0..8 of text - value of a current tag of the job of one step; all must match
       steps: boolean - true adds the first 1,000 steps that each round has reached
     "200": RoundPage
     refuses: 404
@@ -873,7 +875,7 @@ routes:
     summary: The notifications of a notifier, newest first
     takes: limit cursor
     query:
-      status: RunStatus
+      status: text - a RunStatus, or several with commas
       trigger: RunTrigger
       job: text - not used
       since: time - scheduled_time at or after it

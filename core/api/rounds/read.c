@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "api/request/answer.h"
+#include "api/request/list_filters.h"
 #include "api/request/pagination.h"
 #include "api/request/query.h"
 #include "api/request/route.h"
@@ -18,7 +19,8 @@ struct reading {
     struct id round;
     char job[JOB_REFERENCE_SIZE];
     struct page page;
-    enum run_status status; /* RUN_STATUS_COUNT: any */
+    uint32_t statuses; /* 0: any */
+    struct query_tags tags;
     bool with_steps;
 };
 
@@ -89,9 +91,7 @@ struct position {
 static enum status parse_list(const struct http_request *request, const struct route_match *match, struct reading *ret,
                               struct error *err)
 {
-    char word[32];
     (void)match;
-    ret->status = RUN_STATUS_COUNT;
     enum status status = pagination_parse(request, 'O', &ret->page, err);
     if (status == STATUS_OK && ret->page.cursor_size != 0 && ret->page.cursor_size != sizeof(struct position))
         status = error_set(err, STATUS_MALFORMED, "query parameter cursor is not a next_cursor of this list");
@@ -100,12 +100,9 @@ static enum status parse_list(const struct http_request *request, const struct r
     if (status == STATUS_OK)
         (void)query_bool(request, "steps", &ret->with_steps, &status, err);
     if (status == STATUS_OK)
-        status = query_text(request, "status", word, sizeof word, err);
-    if (status == STATUS_OK && word[0] != '\0' &&
-        (!run_status_parse(word, &ret->status) || ret->status == RUN_TIMEOUT || ret->status == RUN_LOST))
-        status = error_set(err, STATUS_MALFORMED,
-                           "query parameter status is pending, running, success, failed, cancelled or skipped");
-    return status;
+        status =
+            query_statuses(request, "status", STATUSES_ALL & ~(1 << RUN_TIMEOUT | 1 << RUN_LOST), &ret->statuses, err);
+    return status == STATUS_OK ? query_tags_read(request, &ret->tags, err) : status;
 }
 
 /* Moves past one run. NOT_FOUND: it stands for no round of its own. Under `placement: all`, the first run does. */
@@ -142,6 +139,19 @@ static enum status advance(struct round_reader *r, uint64_t serial, struct posit
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* Whether the caller sees a step of `round` whose job has the tags. */
+static bool has_tags(const struct query_tags *tags, struct round_reader *r)
+{
+    struct step_row step;
+    for (uint64_t serial = 0; tags->size > 0; r->work++) {
+        if (state_next_step(r->view, &r->round, serial, &serial, &step, r->err) != STATUS_OK)
+            return false;
+        if (query_tags_select(tags, r->view, serial) && scope_has_job(r->view, serial, r->scope))
+            break;
+    }
+    return true;
+}
+
 /* Sets `round` to the next one that the query selects, and *ret to the position before it. NOT_FOUND: there is none.
  * TIMEOUT: the page has done its work. */
 static enum status find_next(const struct reading *reading, struct round_reader *r, uint64_t serial,
@@ -151,9 +161,9 @@ static enum status find_next(const struct reading *reading, struct round_reader 
     for (bool is_round; status == STATUS_OK;) {
         *ret = *at;
         status = r->work < PAGE_WORK_MAX ? advance(r, serial, at, &is_round) : STATUS_TIMEOUT;
-        if (status == STATUS_OK && is_round && (serial != 0 || round_is_visible(r)) &&
+        if (status == STATUS_OK && is_round && (serial != 0 || round_is_visible(r)) && has_tags(&reading->tags, r) &&
             (status = round_survey(r, NULL)) == STATUS_OK &&
-            (reading->status == RUN_STATUS_COUNT || reading->status == r->status))
+            (reading->statuses == 0 || (reading->statuses >> r->status & 1) != 0))
             break;
     }
     return status;
@@ -213,7 +223,7 @@ static void handle_read(void *arg, const struct http_request *request, const str
     answer_error(api, request->token, request->request_id, &err);
 }
 
-static const char *const list_query[] = {"job", "status", "steps", "limit", "cursor", "consistent", NULL};
+static const char *const list_query[] = {"job", "status", "tag.", "steps", "limit", "cursor", "consistent", NULL};
 static const char *const plain_query[] = {"consistent", NULL};
 static const struct reading_type list = {list_query, parse_list, write_list};
 static const struct reading_type one = {plain_query, parse_round, write_round};

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "api/request/answer.h"
+#include "api/request/list_filters.h"
 #include "api/request/pagination.h"
 #include "api/request/query.h"
 #include "api/request/route.h"
@@ -31,8 +32,9 @@ enum status approval_check_caller(const struct run_approval *approval, const str
 
 struct approval_walk {
     const struct scope *scope;
-    uint64_t job; /* 0: any */
-    struct id at; /* the run that was read last */
+    const struct query_tags *tags; /* NULL: any */
+    uint64_t job;                  /* 0: any */
+    struct id at;                  /* the run that was read last */
     uint32_t read;
     struct open_run run;
 };
@@ -59,7 +61,8 @@ static enum status walk_next(struct state_view *view, struct approval_walk *walk
         enum status status = state_next_approval(view, &walk->at, &walk->at, &serial, err);
         if (status != STATUS_OK)
             return status;
-        if ((walk->job != 0 && serial != walk->job) || !scope_has_job(view, serial, walk->scope))
+        if ((walk->job != 0 && serial != walk->job) || !scope_has_job(view, serial, walk->scope) ||
+            (walk->tags != NULL && !query_tags_select(walk->tags, view, serial)))
             continue;
         if ((status = read_first_of_decision(view, walk, err)) != STATUS_NOT_FOUND)
             return status;
@@ -106,6 +109,7 @@ enum status approvals_append(struct state_view *view, const struct scope *scope,
 struct listing {
     struct caller caller;
     struct page page;
+    struct query_tags tags;
     char job[JOB_NAME_TEXT_SIZE];
 };
 
@@ -138,7 +142,7 @@ static enum status find_job(struct state_view *view, const struct listing *listi
 static enum status read_list(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     const struct listing *listing = data;
-    struct approval_walk walk = {.scope = &listing->caller.scope};
+    struct approval_walk walk = {.scope = &listing->caller.scope, .tags = &listing->tags};
     char cursor[CURSOR_TEXT_SIZE];
     enum status status = listing->job[0] != '\0' ? find_job(view, listing, &walk.job, err) : STATUS_OK;
     if (status != STATUS_OK)
@@ -166,7 +170,7 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
 
 static void handle_approvals(void *arg, const struct http_request *request, const struct route_match *match)
 {
-    static const char *const known[] = {"job", "limit", "cursor", "consistent", NULL};
+    static const char *const known[] = {"job", "tag.", "limit", "cursor", "consistent", NULL};
     struct api *api = arg;
     struct listing *listing = calloc(1, sizeof *listing);
     struct error err;
@@ -175,6 +179,7 @@ static void handle_approvals(void *arg, const struct http_request *request, cons
         listing != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
     if (listing != NULL && status == STATUS_OK &&
         pagination_parse(request, CURSOR_KIND, &listing->page, &err) == STATUS_OK &&
+        query_tags_read(request, &listing->tags, &err) == STATUS_OK &&
         query_text(request, "job", listing->job, sizeof listing->job, &err) == STATUS_OK) {
         listing->caller = api->caller;
         scan_start(api, request, read_list, listing, free);

@@ -7,6 +7,7 @@
 
 #include "api/request/answer.h"
 #include "api/request/job_scope.h"
+#include "api/request/list_filters.h"
 #include "api/request/operation.h"
 #include "api/request/pagination.h"
 #include "api/request/query.h"
@@ -28,7 +29,6 @@ enum {
     IDS_AT_ONCE = 256,
     KNOWN_JOBS = 256,
     ROUND_SKEW_MS = 60000, /* the runs of a round are younger than its id, but for the clocks of the nodes */
-    TAGS_MAX = 4096,       /* bytes of the tags in a query */
     SERIAL_SIZE = 8,       /* keys of open_by_job begin with the job's serial, big-endian; the run's id follows */
     OPEN_BY_JOB_KEY_SIZE = SERIAL_SIZE + sizeof(struct id),
 };
@@ -63,14 +63,14 @@ struct run_list_query {
     struct id job;
     uint64_t serial; /* looked up on the pool if only the name or id is known */
     char job_text[JOB_NAME_MAX + 1];
-    bool has_status, has_trigger;
-    enum run_status status;
+    bool has_trigger;
+    uint32_t statuses; /* a bit for each one that is wanted */
     char trigger[32];
     char reason[32], node[NODE_TEXT_SIZE]; /* "": any */
     char call[CALL_KEY_MAX + 1];           /* key; "": any */
     struct id round;                       /* zero: any */
     int64_t since_ms, until_ms;            /* bounds of scheduled_time; 0: none */
-    struct buffer tags;                    /* texts "key=value" that the job must have */
+    struct query_tags tags;                /* texts "key=value" that the job must have */
     struct scope scope;                    /* of the caller */
     bool has_typical;                      /* show the usual duration of the jobs */
     struct state_view jobs; /* open if there is a scope, a tag or has_typical: a walk must not use its own view */
@@ -90,7 +90,6 @@ struct run_list_query {
 static void query_free(void *data)
 {
     struct run_list_query *query = data;
-    buffer_deinit(&query->tags);
     buffer_deinit(&query->text);
     free(query);
 }
@@ -107,8 +106,7 @@ static bool wants_job(struct run_list_query *query, uint64_t serial)
     if (!looks_at_jobs(query))
         return true;
     if (known->serial != serial) {
-        bool has_tags = query->tags.size == 0 ||
-                        state_selects_job(&query->jobs, serial, (struct bytes){NULL, 0}, buffer_bytes(&query->tags));
+        bool has_tags = query_tags_select(&query->tags, &query->jobs, serial);
         *known = (struct known_job){serial, has_tags && scope_has_job(&query->jobs, serial, &query->scope)};
     }
     return known->is_wanted;
@@ -125,7 +123,7 @@ static bool wants(struct run_list_query *query, const struct run_facts *run)
         return false;
     if (!id_is_zero(&query->round) && id_compare(run->round, &query->round) != 0)
         return false;
-    if (query->has_status && run->status != query->status)
+    if ((query->statuses >> run->status & 1) == 0)
         return false;
     if (query->has_trigger && strcmp(run_trigger_name(run->trigger), query->trigger) != 0)
         return false;
@@ -239,7 +237,7 @@ static struct id cursor_id(const struct page *page)
 
 static bool wants_only_open(const struct run_list_query *query)
 {
-    return query->has_status && !run_status_terminal(query->status);
+    return (query->statuses & ~(uint32_t)STATUSES_OPEN) == 0;
 }
 
 /* --- all runs --- */
@@ -322,7 +320,7 @@ static enum status list_all(struct run_list_query *query, struct error *err)
     struct id_list open = {.ids = NULL};
     struct id from = cursor_id(&query->page);
     struct bytes start = id_is_zero(&from) ? (struct bytes){NULL, 0} : id_bytes(&from);
-    bool wants_open = !query->has_status || wants_only_open(query);
+    bool wants_open = (query->statuses & STATUSES_OPEN) != 0;
     enum status status =
         wants_open ? state_walk_table(query->view, STATE_OPEN, start, true, collect_id, &open, err) : STATUS_OK;
     if (status == STATUS_OK && open.failed)
@@ -345,7 +343,7 @@ static enum status list_all(struct run_list_query *query, struct error *err)
 
 static bool is_indexed(const struct run_list_query *query)
 {
-    return query->has_status && run_status_is_failure(query->status);
+    return (query->statuses & ~(uint32_t)STATUSES_FAILURE) == 0;
 }
 
 static enum status list_indexed(struct run_list_query *query, const struct id *execution, struct error *err)
@@ -580,23 +578,6 @@ static bool is_reason(const char *text)
     return false;
 }
 
-static enum status parse_tags(const struct http_request *request, struct run_list_query *query, struct error *err)
-{
-    static const char prefix[] = "tag.";
-    char name[sizeof prefix + JOB_TAG_KEY_MAX], value[JOB_TAG_VALUE_MAX + 1];
-    size_t cursor = 0;
-    enum status parsed = STATUS_OK;
-    while (http_query_next(request, &cursor, name, sizeof name, value, sizeof value, &parsed)) {
-        if (strncmp(name, prefix, sizeof prefix - 1) != 0)
-            continue; /* another parameter with its own limit */
-        if (parsed != STATUS_OK || query->tags.size > TAGS_MAX)
-            return error_set(err, STATUS_MALFORMED, "tags in the query are too long, or too many");
-        buffer_appendf(&query->tags, "%s=%s", name + sizeof prefix - 1, value);
-        buffer_append_char(&query->tags, '\0');
-    }
-    return query->tags.failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
-}
-
 static enum status parse_more(const struct http_request *request, struct run_list_query *query, struct error *err)
 {
     enum status parsed = STATUS_OK;
@@ -607,7 +588,7 @@ static enum status parse_more(const struct http_request *request, struct run_lis
     if (http_query_get(request, "node", query->node, sizeof query->node, &parsed) && parsed != STATUS_OK)
         return error_set(err, STATUS_MALFORMED, "query parameter node: bad percent-encoding, or too long");
     parsed = query_text(request, "call", query->call, sizeof query->call, err);
-    return parsed != STATUS_OK ? parsed : parse_tags(request, query, err);
+    return parsed != STATUS_OK ? parsed : query_tags_read(request, &query->tags, err);
 }
 
 static enum status parse_filters(const struct http_request *request, struct run_list_query *query, struct error *err)
@@ -617,16 +598,9 @@ static enum status parse_filters(const struct http_request *request, struct run_
                                         "consistent", "overview", "round",  "call", NULL};
     char text[ID_TEXT_SIZE];
     enum status status = query_check(request, known, err), parsed = STATUS_OK;
-    if (status != STATUS_OK)
+    if (status != STATUS_OK || (status = query_statuses(request, "status", STATUSES_ALL, &query->statuses, err)))
         return status;
-    if (http_query_get(request, "status", text, sizeof text, &parsed)) {
-        if (parsed != STATUS_OK || !run_status_parse(text, &query->status))
-            return error_set(
-                err, STATUS_MALFORMED,
-                "query parameter status is one of pending, running, success, failed, timeout, cancelled, lost, "
-                "skipped");
-        query->has_status = true;
-    }
+    query->statuses = query->statuses != 0 ? query->statuses : STATUSES_ALL;
     if (http_query_get(request, "round", text, sizeof text, &parsed) &&
         (parsed != STATUS_OK || !id_parse(EXECUTION_ID_PREFIX, text, strlen(text), &query->round)))
         return error_set(err, STATUS_MALFORMED,
@@ -668,7 +642,6 @@ static void start_list(struct api *api, const struct http_request *request, stru
     struct bytes accept = http_header_get(request, "Accept");
     query->scope = api->caller.scope;
     query->is_csv = accept.size > 0 && memmem(accept.data, accept.size, csv_type, sizeof csv_type - 1) != NULL;
-    buffer_init(&query->tags, 2 * TAGS_MAX);
     buffer_init(&query->text, API_ANSWER_MAX);
     if (job.size > 0) {
         query->by_job = true;
