@@ -2,6 +2,7 @@
 import {h, useLayoutEffect, useRef, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {now as clockNow} from "../clock.js";
+import {ceiling, ticks} from "../scale.js";
 import {Waiting} from "./parts.js";
 import {about, clock, count, day, duration, kind, result, when} from "../words.js";
 
@@ -60,12 +61,15 @@ function moveFocus(event) {
 
 export const STEP = 24; // CSS pixels: the smallest width that a finger is sure to hit
 
-/** Which span of time fits into a width: past and coming steps, each STEP wide. */
+const HOUR = 3600000;
+
+/** Which span of time fits into a width: past and coming steps, each STEP wide. The past has a whole day, so the last night is always there. */
 export function span(width, now) {
-  const steps = Math.max(6, Math.floor(width / STEP));
-  const step = width < 700 ? 3600000 : 1800000;
+  const steps = Math.max(8, Math.floor(width / STEP));
+  const hours = [1, 2].find((one) => 24 / one + 2 <= steps) || 4;
+  const step = hours * HOUR;
   const here = Math.floor(now / step) * step;
-  const past = Math.round(steps * 0.62);
+  const past = Math.max(24 / hours, Math.round(steps * 0.62));
   return {step, from: here - past * step, until: here + (steps - past) * step};
 }
 
@@ -84,7 +88,7 @@ export function Timeline({now, chosen, onChoose}) {
     range &&
       (data ? h(Bars, {data, range: {...range, from: Date.parse(data.from)}, now, chosen, onChoose}) : h(Waiting, {what: "the timeline", error})),
     h("p", {className: "quiet caption"},
-      `Runs in each ${range?.step === 3600000 ? "hour" : "half hour"}. Below the line: failed, or missed (outlined).`,
+      `Runs in each ${range?.step > HOUR ? `${range.step / HOUR} hours` : "hour"}. Below the line: failed, or missed (outlined).`,
     ),
   );
 }
@@ -97,7 +101,7 @@ function Bars({data, range, now, chosen, onChoose}) {
   const most = Math.max(4, ...buckets.map((bucket) => bucket.success + bucket.running + bucket.due));
   const size = (n) => (n ? Math.max(3, (n / most) * (LINE - TOP - 4)) : 0);
   const nowX = ((now - range.from) / range.step) * STEP;
-  const hours = range.step === 3600000 ? 3 : 2;
+  const hours = range.step / HOUR;
   const text = (bucket) => {
     const t = Date.parse(bucket.start);
     const said =
@@ -122,8 +126,8 @@ function Bars({data, range, now, chosen, onChoose}) {
           run = size(bucket.running),
           due = size(bucket.due);
         const at = Date.parse(bucket.start);
-        const hour = Number(clock(at).slice(0, 2));
-        const labelled = clock(at).endsWith(":00") && hour % hours === 0 && i < buckets.length - 1;
+        const hour = Math.floor(Number(clock(at).slice(0, 2)) / hours); // counted in steps
+        const labelled = hour % 3 === 0 && i < buckets.length - (hour === 0 ? 2 : 1);
         return h("g", {key: bucket.start},
           chosen === bucket.start &&
             h("rect", {className: "chosen", x: i * STEP, y: TOP - 6, width: STEP, height: 104}),
@@ -176,79 +180,75 @@ function Bars({data, range, now, chosen, onChoose}) {
   );
 }
 
-/** The runs of one job with their durations. Each is a link; trouble has a mark below the line. */
-export function Durations({runs, typical}) {
-  const [ref, width] = useWidth();
-  const places = Math.min(40, Math.floor(width / STEP));
-  const step = Math.max(STEP, width / places);
-  const marks = runs.slice(0, places).reverse();
-  const HEIGHT = 96,
-    LINE = 74;
-  const took = (run) => run.duration_ms ?? (run.started_at ? clockNow() - Date.parse(run.started_at) : 0);
-  const usual = marks.filter((run) => run.status === "success").map(took);
-  const most = Math.max((typical || 0) * 1.6, ...usual, 1);
-  const typicalY = typical ? Math.round(LINE - (typical / most) * (LINE - 14)) + 0.5 : null;
-  const oldest = marks[0];
+export const GUTTER = 52; // CSS pixels at the left of a chart, for the labels of its axis
+
+/** Lines across a chart, with their values. `y` gives the place of a value. */
+export const Scale = ({marks, y, width}) =>
+  marks.map(({value, label}) =>
+    h("g", {key: value},
+      h("line", {className: value ? "rule" : "axis", x1: GUTTER, x2: width, y1: Math.round(y(value)) + 0.5, y2: Math.round(y(value)) + 0.5}),
+      h("text", {className: "tick", x: GUTTER - 8, y: y(value) + 4}, label),
+    ),
+  );
+
+/** Says that a value is higher than the chart. */
+export const Beyond = ({x, y, className}) => h("path", {className, d: `M${x - 5} ${y}h10l-5 -7z`});
+
+/** A note on a run that succeeded. */
+export const Diamond = ({x, y}) => h("path", {className: "unusual", d: `M${x} ${y - 5}l5 5l-5 5l-5 -5z`});
+
+const BASE = 84; // the line of 0 in the chart of durations
+const HIGHEST = 12;
+const took = (run) => run.duration_ms ?? (run.started_at ? clockNow() - Date.parse(run.started_at) : 0);
+
+function RunBar({run, middle, width, y}) {
+  const which = kind(run);
+  const x = middle - width / 2;
+  const top = Math.max(HIGHEST, Math.min(y(took(run)), which === "off" || which === "miss" ? BASE : BASE - 3));
+  const isCut = y(took(run)) < HIGHEST - 0.5;
+  return h("g", null,
+    top < BASE && h("rect", {className: {good: "fill", bad: "fill-bad"}[which] || which, x, y: top, width, height: BASE - top}),
+    isCut ? h(Beyond, {x: middle, y: top - 2, className: which}) : ["good", "bad"].includes(which) && h("rect", {className: which, x, y: top, width, height: 3}),
+    which === "bad" && h("rect", {className: "bad", x, y: BASE + 4, width, height: 12}),
+    which === "miss" && h("rect", {className: "miss", x: x + 0.75, y: BASE + 4.75, width: width - 1.5, height: 10.5}),
+    which === "off" && h("rect", {className: "off", x, y: BASE + 8, width, height: 3}),
+    run.unusual && h(Diamond, {x: middle, y: BASE + 10}),
+  );
+}
+
+function RunBars({runs, typical, width}) {
+  const step = (width - GUTTER) / runs.length;
+  const usual = Math.max(typical || 0, ...runs.filter((run) => run.status === "success" && !run.unusual).map(took));
+  const marks = ticks(ceiling(usual, Math.max(...runs.map(took))), "ms", 3);
+  const y = (ms) => BASE - (ms / marks.at(-1).value) * (BASE - HIGHEST);
   const label = (run) =>
-    `${when(Date.parse(run.scheduled_time), clockNow())}: ${result(run, clockNow())}${run.duration_ms ? `, ${duration(run.duration_ms)}` : ""}`;
+    `${when(Date.parse(run.scheduled_time), clockNow())}: ${run.unusual || `${result(run, clockNow())}${run.duration_ms ? `, ${duration(run.duration_ms)}` : ""}`}`;
+  const end = (run, x, textAnchor) => h("text", {x, y: BASE + 32, textAnchor}, when(Date.parse(run.scheduled_time), clockNow()));
+  return h("div", {className: "chart", style: {width}},
+    h("svg", {width, height: BASE + 36, "aria-hidden": true},
+      h(Scale, {marks, y, width}),
+      runs.map((run, i) => h(RunBar, {key: run.id, run, middle: GUTTER + (i + 0.5) * step, width: Math.min(step - 6, 56), y})),
+      typical > 0 && h("line", {className: "typical", x1: GUTTER, x2: width, y1: Math.round(y(typical)) + 0.5, y2: Math.round(y(typical)) + 0.5}),
+      end(runs[0], GUTTER, "start"),
+      runs.length > 1 && end(runs.at(-1), width, "end"),
+    ),
+    h("div", {className: "places", role: "group", "aria-label": "The last runs, the newest at the right. The arrow keys move through them.", onKeyDown: moveFocus, style: {paddingLeft: GUTTER}},
+      runs.map((run, i) => h("a", {key: run.id, style: {width: step}, href: `#/runs/${run.id}`, tabIndex: i === runs.length - 1 ? 0 : -1, title: label(run), "aria-label": label(run)})),
+    ),
+  );
+}
+
+/** The runs of one job with their durations. Each is a link; trouble has a mark below the line. `runs`: the newest first. */
+export function Durations({runs, typical, job = runs[0]?.job_name}) {
+  const [ref, width] = useWidth();
+  const shown = runs.slice(0, Math.max(0, Math.min(40, Math.floor((width - GUTTER) / STEP)))).reverse();
   return h("div", {className: "durations", ref},
-    width > 0 &&
-      oldest &&
+    shown.length > 0 &&
       h("p", {className: "quiet"},
-        `How long the last ${count(marks.length, "run")} took, since ${when(Date.parse(oldest.scheduled_time), clockNow())}.`,
-        typical && ` The dotted line is the usual time, ${about(typical)}.`,
+        `How long the last ${count(shown.length, "run")} took. `,
+        typical > 0 && `The dotted line is the usual time, ${about(typical)}. `,
+        h("a", {href: `#/jobs/${job}/trends`}, "See the trends"),
       ),
-    width > 0 &&
-      h("div", {className: "chart", style: {width: places * step}},
-        h("svg", {width: places * step, height: HEIGHT, "aria-hidden": true},
-          marks.map((run, i) => {
-            const x = (places - marks.length + i) * step + 3;
-            const which = kind(run);
-            const size = Math.min(
-              LINE - 4,
-              Math.max(which === "off" || which === "miss" ? 0 : 3, (took(run) / most) * (LINE - 14)),
-            );
-            return h("g", {key: run.id},
-              size > 0 &&
-                h("rect", {
-                  className: {good: "fill", bad: "fill-bad"}[which] || which,
-                  x,
-                  y: LINE - size,
-                  width: step - 6,
-                  height: size,
-                }),
-              size > 0 &&
-                ["good", "bad"].includes(which) &&
-                h("rect", {className: which, x, y: LINE - size, width: step - 6, height: 3}),
-              which === "bad" && h("rect", {className: "bad", x, y: LINE + 4, width: step - 6, height: 12}),
-              which === "miss" &&
-                h("rect", {className: "miss", x: x + 0.75, y: LINE + 4.75, width: step - 7.5, height: 10.5}),
-              which === "off" && h("rect", {className: "off", x, y: LINE + 8, width: step - 6, height: 3}),
-            );
-          }),
-          typicalY && h("line", {className: "typical", x1: 0, x2: places * step, y1: typicalY, y2: typicalY}),
-          h("line", {className: "axis", x1: 0, x2: places * step, y1: LINE + 1, y2: LINE + 1}),
-        ),
-        h(
-          "div",
-          {
-            className: "places",
-            role: "group",
-            "aria-label": "The last runs, the newest at the right. The arrow keys move through them.",
-            onKeyDown: moveFocus,
-            style: {paddingLeft: (places - marks.length) * step},
-          },
-          marks.map((run, i) =>
-            h("a", {
-              key: run.id,
-              style: {width: step},
-              href: `#/runs/${run.id}`,
-              tabIndex: i === marks.length - 1 ? 0 : -1,
-              title: label(run),
-              "aria-label": label(run),
-            }),
-          ),
-        ),
-      ),
+    shown.length > 0 && h(RunBars, {runs: shown, typical, width}),
   );
 }
