@@ -367,6 +367,7 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
     case CHANGE_COPY:
         fleet_change(s, change);
         break;
+    case CHANGE_DEADLINE:
     case CHANGE_ROUND:
     case CHANGE_HOST_SETUP:
     case CHANGE_HOST_RUN:

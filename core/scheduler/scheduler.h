@@ -34,6 +34,8 @@ struct scheduler_config {
     void (*read_label)(void *arg, uint64_t serial, struct job_label *ret);
     /* As teams_of_job, in the newest state. NULL: no job is in a team. */
     const struct team *(*team_of)(void *arg, const struct teams *teams, uint64_t serial);
+    /* Begins a view of the newest state. False, or NULL: deadlines are not judged now. */
+    bool (*begin_view)(void *arg, struct state_view *ret);
     void *arg;
     /* Whether this node lacks the key of one of the variables (texts); then it writes `why`. NULL: it never does. */
     bool (*lacks_key)(void *arg, struct bytes variables, char why[ERROR_TEXT_SIZE]);

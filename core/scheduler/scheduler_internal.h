@@ -377,6 +377,7 @@ struct scheduler {
     /* calls.c */
     struct map calls;       /* by serial */
     struct heap call_turns; /* those whose next call only waits for its time */
+    struct deadline_watch *deadlines; /* deadlines.c; NULL: there were none yet */
     /* Retention. */
     bool sweeping, sweep_in_flight;
     struct id sweep_from;

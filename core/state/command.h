@@ -68,6 +68,7 @@ enum command_type {
     COMMAND_APPROVE = 50,      /* state/approval.h */
     COMMAND_ROUND_CANCEL = 51, /* this one and the next: state/rounds/resume.h */
     COMMAND_ROUND_RESUME = 52,
+    COMMAND_DEADLINE = 53, /* state/deadlines/deadlines.h */
 };
 enum {
     COMMAND_FORMAT = 1,

@@ -92,6 +92,8 @@ enum state_change_kind {
     CHANGE_CALLS, /* serial, `row` = struct call_counts, encoded; empty: the job has no calls */
     /* `execution` = a listed round that begins, is open again or has ended; serial of its first job, round_status */
     CHANGE_ROUND,
+    /* `execution` = a round, serial of a job whose deadline in it is open (`count` 1), or is open no more (0) */
+    CHANGE_DEADLINE,
 };
 struct state_change {
     enum state_change_kind kind;

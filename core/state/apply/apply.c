@@ -148,6 +148,8 @@ static enum status dispatch(struct apply *a, enum command_type type)
         return a->is_level_3 ? apply_calls(a) : apply_malformed(a);
     case COMMAND_CALLS_TAKE:
         return a->is_level_3 ? apply_calls_take(a) : apply_malformed(a);
+    case COMMAND_DEADLINE:
+        break;
     }
     return error_set(a->err, STATUS_NOT_IMPLEMENTED,
                      "the command has type %u, written by a newer version of Chronos; skipping it would let the "

@@ -55,6 +55,7 @@ static const struct member_field rule_fields[] = {
     INT(51, job_rules, calls_group_rate),
     INT(52, job_rules, calls_group_period_ms),
     INT(53, job_rules, calls_group_max_concurrent),
+    INT(60, job_rules, deadline),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),

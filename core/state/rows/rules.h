@@ -54,6 +54,7 @@ struct job_rules {
     int64_t approval_others_only; /* 1: not the person who triggered the round */
     int64_t calls_group_rate, calls_group_period_ms; /* each group starts at most so many calls in this time */
     int64_t calls_group_max_concurrent;
+    int64_t deadline; /* above 0: ms after the due time; below 0: a time of day, see state/deadlines/deadlines.h */
     /* Of a notifier: */
     int64_t tells;         /* a bit for each enum job_event */
     int64_t tells_repeats; /* 1: of each failure, not only of the first in a row */
@@ -207,6 +208,9 @@ enum link_kind {
     LINK_PING = 5,     /* the key of a ping_url; row: its job's serial in `on` */
     LINK_VARIABLE = 6, /* as CALENDAR */
     LINK_APPROVAL = 7, /* level 3: id of a run in PHASE_APPROVAL; row: its job's serial in `on` */
+    LINK_DEADLINE = 8, /* level 3, this one and the next two: state/deadlines/deadlines.h */
+    LINK_DEADLINE_ALARM = 9,
+    LINK_DEADLINE_STEP = 10,
     LINK_KIND_END
 };
 enum { LINK_KEY_MAX = 1 + JOB_NAME_MAX + 1 + 8, PING_KEY_MAX = 64 };

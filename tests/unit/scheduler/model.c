@@ -434,6 +434,7 @@ void model_change(struct sim *sim, const struct state_change *change)
     case CHANGE_HOST_RUN:
     case CHANGE_COPY:
     case CHANGE_CALLS:
+    case CHANGE_DEADLINE:
     case CHANGE_ROUND:
     case CHANGE_PAUSED_NAME:
     case CHANGE_PLUGIN:
