@@ -245,6 +245,7 @@ async function listen(signal) {
 
 /** Listens while the tab is visible, because a browser has few connections for all tabs. Returns the function that ends it. */
 export function follow() {
+  shareSignIn();
   let stop = new AbortController();
   const run = async ({signal}) => {
     while (!signal.aborted) {
@@ -285,8 +286,26 @@ export async function signIn(value, stays) {
   tell("all");
 }
 
+let tabs = null;
+
+/** A new tab gets the token from one that is open, and all of them sign out together. */
+function shareSignIn() {
+  tabs = new BroadcastChannel(`${KEY}:${location.pathname}`);
+  tabs.onmessage = ({data}) => {
+    if (data.asks && token()) tabs.postMessage({token: token()});
+    if (data.token && !token()) signIn(data.token, false);
+    if (data.ended) forget();
+  };
+  if (!token()) tabs.postMessage({asks: true});
+}
+
 export async function signOut() {
   if (server.caller?.is_session) await call("DELETE", "session").catch(() => null); // its token ends by itself, too
+  tabs.postMessage({ended: true});
+  forget();
+}
+
+function forget() {
   sessionStorage.removeItem(KEY);
   localStorage.removeItem(KEY);
   location.reload(); // the next person gets nothing of what this one has read

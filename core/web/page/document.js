@@ -19,6 +19,9 @@ function work(executor, config) {
 /** A job without what the server adds. */
 export const ownFields = (job) => Object.fromEntries(Object.entries(job).filter(([field]) => !SERVER_ONLY.has(field)));
 
+/** A new job like a stored one. A crontab line belongs to one job only. */
+export const cloned = ({cron_entry, ...job}) => ({...ownFields(job), name: `${job.name.slice(0, 123)}-copy`});
+
 /** The whole job for a file: `job apply` gives what a file leaves out its default. */
 export function asFile({executor, config, ...job}) {
   const kept = Object.entries(ownFields(job)).filter(([, value]) => !isEmpty(value));

@@ -1,5 +1,7 @@
 // Entry of the second script: parts/later.js loads it when somebody opens one of these views or parts.
+export {Bulk} from "./parts/bulk.js";
 export {Decide, Paused} from "./parts/decide.js";
+export {DeleteJob} from "./parts/deletion.js";
 export {Adopt} from "./views/adopt.js";
 export {Audit} from "./views/audit.js";
 export {Backfill} from "./views/backfill.js";

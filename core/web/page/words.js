@@ -31,9 +31,11 @@ export const day = (t, at) => parts(t, {weekday: "short", day: "numeric", month:
 /**
  * What a person writes for a time on the page's clock: "2:00" is the latest one, "yesterday 2:00", "2026-12-15 02:00".
  * The browser's own field would show some people "02:00 AM" beside a page with 24 hours. Gives null where it cannot be read.
- * With `isComing`, "2:00" is the next one.
+ * With `isComing`, "2:00" is the next one. "in 1 hour" and "90 min ago" count from now; so does "2h", in the direction of `isComing`.
  */
 export function readTime(text, now, isComing = false) {
+  const [, ahead, amount, unit, ago] = /^(in )?(\d{1,4}|an?(?= )) ?(m|min|minutes?|h|hours?|d|days?)( ago)?$/.exec(text.trim().toLowerCase()) || [];
+  if (amount) return ahead && ago ? null : now + (ahead || (isComing && !ago) ? 1 : -1) * (/^a/.test(amount) ? 1 : Number(amount)) * {m: MINUTE, h: HOUR, d: DAY}[unit[0]];
   const match = /^(?:(\d{4})-(\d\d?)-(\d\d?)|(today|yesterday|tomorrow))?[ T]*(\d\d?):(\d\d)$/i.exec(text.trim());
   if (!match || Number(match[5]) > 23 || Number(match[6]) > 59) return null;
   const [year, month, date, , hour, minute] = match.slice(1).map(Number);
@@ -73,9 +75,9 @@ export const editable = (t, now) => (/^(today|yesterday)/.test(when(t, now)) ? w
 /** With the seconds, where a schedule has them. */
 export const exactly = (t, now, at) => when(t, now, at) + (t % MINUTE === 0 ? "" : parts(t, {second: "2-digit"}, at).padStart(2, "0").padStart(3, ":"));
 
-/** "0.2 s", "41 s", "12 min", "4 h 2 min", "3 days": two units at most */
+/** "40 ms", "0.2 s", "41 s", "12 min", "4 h 2 min", "3 days": two units at most */
 export function duration(ms) {
-  if (ms < 100) return "under 0.1 s";
+  if (ms < 100) return `${Math.max(0, Math.round(ms))} ms`;
   if (ms < 10 * SECOND) return `${(ms / SECOND).toFixed(1)} s`;
   if (ms < MINUTE) return `${Math.round(ms / SECOND)} s`;
   if (ms < 10 * MINUTE && Math.round(ms / SECOND) % 60)
@@ -83,7 +85,7 @@ export function duration(ms) {
   if (ms < HOUR) return `${Math.round(ms / MINUTE)} min`;
   const minutes = Math.round(ms / MINUTE);
   if (ms < DAY) return `${Math.floor(minutes / 60)} h${minutes % 60 ? ` ${minutes % 60} min` : ""}`;
-  if (ms < 1.5 * DAY) return `${Math.round(ms / HOUR)} h`;
+  if (ms < 2 * DAY) return `${Math.round(ms / HOUR)} h`;
   const days = Math.round(ms / DAY);
   return `${days} day${days === 1 ? "" : "s"}`;
 }
@@ -96,10 +98,14 @@ export const about = (ms) =>
       ? `${Math.round(ms / HOUR)} h`
       : duration(ms);
 
+const dayNumber = (t) => Date.parse(stamp(t).slice(0, 10)) / DAY;
+
+/** Days are those of the calendar, so that they agree with `when`. */
 export function distance(t, now) {
   const ms = t - now;
   if (Math.abs(ms) < MINUTE) return ms >= 0 ? "in less than a minute" : "just now";
-  return ms > 0 ? `in ${about(ms)}` : `${about(-ms)} ago`;
+  const far = Math.abs(ms) < 2 * DAY || !ms ? about(Math.abs(ms)) : count(Math.abs(dayNumber(t) - dayNumber(now)), "day");
+  return ms > 0 ? `in ${far}` : `${far} ago`;
 }
 
 /** The time on another clock than the page's: "02:00 Tokyo time". Empty if the clocks are the same, or the browser does not know the zone. */

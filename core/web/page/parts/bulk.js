@@ -2,24 +2,28 @@
 import {h, useState} from "../h.js";
 import {call, together} from "../api.js";
 import {count, some} from "../words.js";
+import {DeleteJobs} from "./deletion.js";
 import {Action, Button, Confirm, explain, say, sayDisabled} from "./parts.js";
 import {PauseDialog} from "./pauses.js";
 
 const namesOf = (jobs) => jobs.map((job) => job.name);
 
-/** Does the same to many jobs, and says how many took it and which did not. */
-async function toAll(jobs, method, path, done, link, tell = say) {
-  const answers = await together(() => Promise.allSettled(jobs.map((job) => call(method, `jobs/${job.id}${path}`))));
+/** Does the same to many jobs, one wave after the other, and says how many took it and which did not. */
+async function toAll(waves, method, path, done, link, tell = say) {
+  const jobs = waves.flat();
+  const answers = [];
+  await together(async () => {
+    for (const wave of waves) answers.push(...(await Promise.allSettled(wave.map((job) => call(method, `jobs/${job.id}${path}`)))));
+  });
   const refused = answers.flatMap((answer, i) => (answer.status === "rejected" ? [{name: jobs[i].name, why: explain(answer.reason)}] : []));
   if (refused.length === 0) return tell(`${count(jobs.length, "job")} ${jobs.length === 1 ? "is" : "are"} ${done}.`, link);
   const good = jobs.length - refused.length;
   return tell(`${good} of ${count(jobs.length, "job")} ${good === 1 ? "is" : "are"} ${done}. Not ${some(namesOf(refused))}. ${refused[0].name}: ${refused[0].why}`);
 }
 
-const enableAll = (jobs) => toAll(jobs, "POST", "/enable", "enabled");
-const disableAll = (jobs) => toAll(jobs, "POST", "/disable", "disabled", {text: "Undo", onClick: () => enableAll(jobs.filter((job) => job.enabled))}, (text, link) => sayDisabled(jobs, text, link));
-const startAll = (jobs) => toAll(jobs, "POST", "/trigger", "started");
-const deleteAll = (jobs) => toAll(jobs, "DELETE", "", "deleted");
+const enableAll = (jobs) => toAll([jobs], "POST", "/enable", "enabled");
+const disableAll = (jobs) => toAll([jobs], "POST", "/disable", "disabled", {text: "Undo", onClick: () => enableAll(jobs.filter((job) => job.enabled))}, (text, link) => sayDisabled(jobs, text, link));
+const startAll = (jobs) => toAll([jobs], "POST", "/trigger", "started");
 
 const Names = ({jobs}) => h("p", {className: "code", tabIndex: 0}, namesOf(jobs).join(", "));
 
@@ -35,14 +39,11 @@ function Dialog({action, jobs, onDone, onClose}) {
       h(Names, {jobs}),
       h("p", null, "They begin at the same time, also if they are disabled or paused."),
     );
-  return h(Confirm, {title: `Delete ${many}?`, action: `Delete ${many}`, onConfirm: confirmed(deleteAll), onClose},
-    h(Names, {jobs}),
-    h("ul", null,
-      h("li", null, "Active runs finish. Waiting runs are cancelled."),
-      jobs.some((job) => job.cron_entry) && h("li", null, "Cron runs the original lines of adopted jobs again."),
-      h("li", null, "Jobs and their versions cannot be brought back. Past runs stay in the history for a while."),
-    ),
-  );
+  const remove = (waves) => {
+    onDone();
+    toAll(waves, "DELETE", "", "deleted");
+  };
+  return h(DeleteJobs, {jobs, onConfirm: remove, onClose});
 }
 
 /** `jobs`: the chosen ones that the list shows; `hidden`: how many others were chosen. `more`: what to say about rows that are not loaded. */

@@ -148,7 +148,7 @@ export function DocumentForm({list, noun, name, lead = null, fresh, losing, toDr
       problem && !isRaced && h("p", {className: "field problem", role: "alert"}, `Not saved. ${explain(problem)}`),
       h("div", {className: "actions"},
         isOwn && h(Action, {needs: "editor", primary: true, type: "submit"}, "Save"),
-        h("a", {className: "button", href: `#/settings/${list}`, onClick: () => forgetDraft(place)}, isOwn ? "Leave without saving" : "Back to the list"),
+        h("a", {className: "button", href: `#/settings/${list}`, onClick: () => forgetDraft(place)}, isOwn ? "Cancel" : "Back to the list"),
       ),
     ),
     isLeaving &&

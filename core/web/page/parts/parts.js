@@ -11,10 +11,17 @@ export const Button = forwardRef(({primary = false, children, ...rest}, ref) =>
   h("button", {type: "button", className: primary ? "button primary" : "button", ref, ...rest}, children),
 );
 
+/** A line must not end at a hyphen within a name. */
+const unbroken = (children) =>
+  [].concat(children).map((one, i) => h(Fragment, {key: i}, typeof one === "string" ? one.split(/(\S+-\S+)/).map((part, k) => (k % 2 ? h("span", {key: k, className: "word"}, part) : part)) : one));
+
+/** A text whose web addresses are links. */
+export const Linked = ({text}) => text.split(/(https?:\/\/[^\s<>"]*[^\s<>".,;:!?)'])/).map((part, i) => (i % 2 ? h("a", {key: i, href: part, target: "_blank", rel: "noreferrer"}, part) : part));
+
 /** The head of a view: its title, a sentence and more below it, and what can be done. */
 export const Title = ({children, lead = null, below = null, actions = null}) =>
   h("div", {className: "title head"},
-    h("div", null, h("h1", null, children), lead && h("p", {className: "lead"}, lead), below),
+    h("div", null, h("h1", null, unbroken(children)), lead && h("p", {className: "lead"}, lead), below),
     actions && h("div", {className: "actions"}, actions),
   );
 
@@ -42,8 +49,8 @@ export class Guard extends Component {
   }
 }
 
-/** The address of this view on another node, if it is known. */
-export const pageOf = ({http_address: address}) => (/^https?:\/\//.test(address) ? `${address}/${location.hash}` : undefined);
+/** The address of this view on another node, if it is known. A path or another scheme means a proxy, and no link may lead past that. */
+export const pageOf = ({http_address: address}) => (location.pathname === "/" && address?.startsWith(`${location.protocol}//`) ? `${address}/${location.hash}` : undefined);
 
 /** True while nothing can be changed, because the node has lost the leader or does not answer. */
 export const frozen = () => isLost() || !server.reachable;
@@ -52,7 +59,9 @@ export const frozen = () => isLost() || !server.reachable;
 export const Action = ({needs = "operator", everywhere = false, disabled = false, ...rest}) =>
   may(needs, everywhere) ? h(Button, {disabled: disabled || frozen(), ...rest}) : null;
 
-// The line at the lower edge that says what was done. One at a time; it stays until the next, until it is closed, or until the view after this one.
+// The message in the lower corner that says what was done. One at a time; it stays until the next, until it is closed, or until the view after this one.
+const BRIEF_MS = 15000; // a short confirmation without a link leaves by itself
+const isRefusal = ({text}) => /^Not |\. Not | not (sent|started)/.test(text);
 let setSaid = (/** @type {any} */ _said) => {};
 /** @param {string} text @param {{text: string, href?: string, onClick?: () => void}} [link] */
 export const say = (text, link) => setSaid({text, link, at: Date.now()});
@@ -94,10 +103,14 @@ export function Said() {
   const [said, set] = useState(null);
   setSaid = set;
   useEffect(() => {
-    const leave = () => set((old) => (old && Date.now() - old.at > 1000 ? null : old)); // an action can say something and change the view
+    const leave = () => set((old) => (old && (isRefusal(old) || Date.now() - old.at > 1000) ? null : old)); // an action can say something and change the view
     addEventListener("hashchange", leave);
     return () => removeEventListener("hashchange", leave);
   }, []);
+  useEffect(() => {
+    const timer = said && !said.link && !isRefusal(said) && said.text.length < 80 && setTimeout(() => set(null), BRIEF_MS);
+    return () => clearTimeout(timer);
+  }, [said]);
   return h("div", {className: "said", role: "status"},
     said &&
       h(Fragment, null,
@@ -165,8 +178,8 @@ const RunLink = ({id}) => h("a", {href: `#/runs/${id}`}, useApi(`executions/${id
 export const RunLinks = ({ids}) =>
   h(Fragment, null, joined(ids.slice(0, NAMED).map((id) => h(RunLink, {key: id, id}))), ids.length > NAMED && ` and ${ids.length - NAMED} more`);
 
-/** Asks before something that cannot simply be taken back. The text says what will happen. */
-export function Confirm({title, children, action, otherwise = "Keep it as it is", onConfirm, onClose}) {
+/** Asks before something that cannot simply be taken back. The text says what will happen. Without `action`, nothing can be confirmed. */
+export function Confirm({title, children, action, otherwise = "Go back", onConfirm, onClose}) {
   const ref = useRef(null);
   const safe = useRef(null);
   useEffect(() => {
@@ -181,10 +194,10 @@ export function Confirm({title, children, action, otherwise = "Keep it as it is"
           ref.current.close();
         },
       },
-      h("h2", {id: "confirm"}, title),
+      h("h2", {id: "confirm"}, unbroken(title)),
       children,
       h("div", {className: "actions"},
-        h(Button, {primary: true, type: "submit"}, action),
+        action && h(Button, {primary: true, type: "submit"}, action),
         h(Button, {onClick: () => ref.current.close(), ref: safe}, otherwise),
       ),
     ),
@@ -203,7 +216,7 @@ export function Ask({title, children, action, isReady = true, onConfirm, onClose
   };
   return h("dialog", {ref, onClose, "aria-labelledby": "ask"},
     h("form", {onSubmit: submit},
-      h("h2", {id: "ask"}, title),
+      h("h2", {id: "ask"}, unbroken(title)),
       children,
       state?.problem && h("p", {className: "field problem", role: "alert"}, `Not done: ${explain(state.problem)}`),
       h("div", {className: "actions"},

@@ -49,7 +49,7 @@ export function Resume({pause, name}) {
 
 /** Begins a pause. `which` has `jobs` or `tags`; without them it is for all jobs. */
 export function PauseDialog({which, onBegin = () => {}, onClose}) {
-  const [ms, setMs] = useState(LENGTHS[0][0]);
+  const [ms, setMs] = useState(HOUR);
   const [reason, setReason] = useState("");
   const begin = () => {
     const until = ms ? new Date(clockNow() + Number(ms)).toISOString() : undefined;

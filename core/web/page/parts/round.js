@@ -38,13 +38,6 @@ export function Round({run, now}) {
   );
 }
 
-/** The way from a job to its pipeline. A job without parents must ask whether it has one. */
-export function PipelineLink({job}) {
-  const hasParents = job.depends_on?.length > 0;
-  const {data} = useApi(hasParents ? null : `jobs/${job.id}/pipeline`, {topics: [], everyMs: 600000});
-  return (hasParents || data?.steps.length > 1) && h("a", {className: "button", href: `#/jobs/${job.name}/pipeline`}, "Pipeline");
-}
-
 const End = ({end, now}) => {
   const text = end.scheduled_time ? `${end.job} of ${exactly(Date.parse(end.scheduled_time), now)}` : end.job;
   return h(Fragment, null, end.execution ? h("a", {href: `#/runs/${end.execution}`}, text) : text, ` (${result({status: end.status}, now)})`);

@@ -80,7 +80,7 @@ export function Backfill({name, query, now}) {
         h(Check, {text: "Start the jobs that depend on it, too", checked: draft.dependents, onChange: set("dependents")}),
         h("div", {className: "actions"},
           h(Action, {primary: true, type: "submit", disabled: total === 0}, total ? `Start ${count(total, "run")}` : "Start"),
-          h("a", {className: "button", href: `#/jobs/${name}`}, "Leave without a run"),
+          h("a", {className: "button", href: `#/jobs/${name}`}, "Cancel"),
         ),
       ),
       h("div", {className: "preview"}, h("section", {"aria-live": "polite"}, h("h2", null, "What will run"), question && h(Plan, {...plan, now}))),

@@ -9,7 +9,7 @@ const BACKUP = "chronos:backup"; // the job that `backup.schedule` makes
 
 /** A browser sends no token with a link, so the page reads the file itself. */
 async function save(path, name) {
-  say(`${name} is on its way.`);
+  say(`Downloading ${name}.`);
   try {
     const response = await send("GET", path);
     download(name, await response.blob());
@@ -19,9 +19,9 @@ async function save(path, name) {
   }
 }
 
-function Scheduled({now}) {
-  const {data: job, error} = useApi(`jobs/${BACKUP}?overview=true`, {topics: []});
-  if (error?.status === 404) {
+function Scheduled({isScheduled, now}) {
+  const {data: job} = useApi(isScheduled ? `jobs/${BACKUP}?overview=true` : null, {topics: []});
+  if (!isScheduled) {
     return h("p", null, "No backups are made by a schedule. ", h("code", null, "backup.schedule"), " in the configuration of the nodes turns them on.");
   }
   if (!job) return null;
@@ -32,7 +32,7 @@ function Scheduled({now}) {
   );
 }
 
-export function Backups({node, now}) {
+export function Backups({node, isScheduled, now}) {
   const snapshots = useApi("cluster/snapshots?limit=5", {topics: []}).data?.snapshots || [];
   const [asked, setAsked] = useState(null);
   const take = () => act("POST", "cluster/snapshots", undefined, (one) => say(`${one.id} is written on ${one.node_id}.`));
@@ -45,7 +45,7 @@ export function Backups({node, now}) {
         may("editor") && h("a", {className: "button", href: "#/import"}, "Import jobs"),
       ),
     ),
-    h(Scheduled, {now}),
+    h(Scheduled, {isScheduled, now}),
     snapshots.length === 0
       ? h("p", {className: "quiet"}, `${node} has no snapshot yet.`)
       : h(Table, {

@@ -134,14 +134,14 @@ function Add({draft, setDraft, onClose}) {
   );
 }
 
-function Node({node, status, now, isOnly, onRemove}) {
+function Node({node, status, now, isOnly, hasLag, onRemove}) {
   const lag = node.match_index === undefined ? null : Math.max(0, status.commit_index - node.match_index);
   const tags = Object.entries(node.tags)
     .map(([key, value]) => `${key}=${value}`)
     .join(", ");
   const facts = [
     ["Role", ROLES[node.state]],
-    ["Behind", lag === null ? "not known here" : lag ? count(lag, "change") : "nothing"],
+    hasLag && ["Behind", lag === null ? "not known" : lag ? count(lag, "change") : "nothing"],
     [
       "Last contact",
       node.id === status.node_id
@@ -155,7 +155,7 @@ function Node({node, status, now, isOnly, onRemove}) {
     ["Runs", node.reachable ? `${node.running} of ${node.capacity}` : "not known"],
     ["Version", node.version || "not known"],
     ["Started", node.reachable && node.since ? distance(Date.parse(node.since), now) : "not known"],
-  ];
+  ].filter(Boolean);
   return h("tr", null,
     h("th", {scope: "row"},
       h(Mark, {of: node.reachable ? "good" : "bad"}),
@@ -178,6 +178,7 @@ export function Cluster({now}) {
   const [draft, setDraft] = useState({id: "", address: ""});
   if (!status || !nodes) return h(Waiting, {what: "the cluster", error});
   const [title, text] = headline(nodes, status.leader_id);
+  const hasLag = status.leader_id === status.node_id; // only the leader knows it
   const close = () => setAsking(null);
   return h(Fragment, null,
     h(Title, {
@@ -192,20 +193,20 @@ export function Cluster({now}) {
     h("table", {className: "rows nodes"},
       h("thead", null,
         h("tr", null,
-          ["Node", "Role", "Behind", "Last contact", "Runs", "Version", "Started"].map((name) =>
+          ["Node", "Role", hasLag && "Behind", "Last contact", "Runs", "Version", "Started"].filter(Boolean).map((name) =>
             h("th", {key: name, scope: "col"}, name),
           ),
           may("administrator") && h("td", null),
         ),
       ),
-      h("tbody", null, nodes.map((node) => h(Node, {key: node.id, node, status, now, isOnly: nodes.length === 1, onRemove: setAsking}))),
+      h("tbody", null, nodes.map((node) => h(Node, {key: node.id, node, status, now, isOnly: nodes.length === 1, hasLag, onRemove: setAsking}))),
     ),
     h("p", {className: "quiet"},
       `As ${status.node_id} sees it. ${status.leader_id ? `Term ${status.term}, ${count(status.commit_index, "change")} in the log.` : `No contact with a leader for ${about(status.leader_contact_ms)}.`}`,
     ),
     status.warnings.filter((warning) => !warning.includes("(pause_")).map((warning) => h("p", {key: warning}, warning)),
     h(PauseNotices, {pauses, now}),
-    h(Backups, {node: status.node_id, now}),
+    h(Backups, {node: status.node_id, isScheduled: status.has_backup_job, now}),
     asking === "add" && h(Add, {draft, setDraft, onClose: close}),
     asking === "hand over" && h(HandOver, {nodes, onClose: close}),
     asking?.id && h(Remove, {node: asking, nodes, onClose: close}),

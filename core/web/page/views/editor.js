@@ -1,13 +1,14 @@
 // The form of a job: what its schedule means while it is typed, and the same job as YAML.
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
-import {call, useAccess, useApi} from "../api.js";
+import {call, manages, useAccess, useApi} from "../api.js";
 import {after, beyondExit, capital, duration, exactly, field, hasSchedule, kind, plain, result, value, zone, zoneName} from "../words.js";
-import {Action, Button, copy, explain, Mark, NextTimes, noted, sayChanged, useRested, Waiting} from "../parts/parts.js";
+import {Action, Button, copy, explain, Mark, NextTimes, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
 import {PIPELINE_FIELDS, PipelineFields} from "../parts/declarations.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
 import {Choice, errorAt, Field, Names, Options, Parsed} from "../parts/form.js";
 import {Placement} from "../parts/placement.js";
-import {asFile, fromFile, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents} from "../document.js";
+import {NewNotifier, test} from "./notifiers.js";
+import {asFile, cloned, fromFile, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents} from "../document.js";
 import {CONTROLS, NAME_LISTS} from "../fields.js";
 import {readYaml} from "../read-yaml.js";
 import {yaml} from "../yaml.js";
@@ -26,6 +27,7 @@ const OVERLAP = [
 ];
 const WORK = {kubernetes: "A pod in Kubernetes", shell: "A command", http: "A web request", smtp: "An e-mail"};
 const PING = ""; // in place of an executor
+const MASK = "***";
 const PRESET = "0 4 * * *";
 const RETRY = {max_attempts: 1, initial_interval: "30s"};
 
@@ -77,7 +79,7 @@ function Known({executor}) {
 /** The job with another executor, or with pings in place of one. */
 function withWork({executor, config, ping, ...job}, next) {
   if (next !== PING) return {...job, schedule: job.schedule ?? PRESET, retry_policy: job.retry_policy || RETRY, executor: next, config: {shell: {command: ""}, http: {url: ""}}[next] || {}};
-  const {retry_policy, placement, autonomous, rollout, locks, params, outputs, skip_exit_codes, approval, calls, ...rest} = job;
+  const {retry_policy, placement, autonomous, rollout, locks, params, outputs, skip_exit_codes, approval, calls, expect, ...rest} = job;
   return {...rest, ping: {grace: "5m"}};
 }
 
@@ -188,7 +190,7 @@ function Limits({job, set, errorOf}) {
   );
 }
 
-function Notifiers({job, set}) {
+function Notifiers({job, set, onNew}) {
   const known = useApi("notifiers", {topics: []}).data?.notifiers || [];
   const chosen = job.notify || [];
   const all = [...new Set([...known.map((one) => one.name), ...chosen])];
@@ -196,12 +198,16 @@ function Notifiers({job, set}) {
   const change = (name) => (event) => set("notify", event.target.checked ? [...chosen, name] : chosen.filter((one) => one !== name));
   return h("fieldset", {className: "field options"},
     h("legend", null, "Notify when it fails, is missed or recovers"),
-    all.length === 0 && h("p", {className: "quiet"}, "There is no notifier yet. Create one in the settings: a chat, a pager or an e-mail address."),
+    all.length === 0 && h("p", {className: "quiet"}, "There is no notifier yet. It can be a chat, a pager or an e-mail address."),
     all.map((name) =>
       h("label", {key: name},
         h("input", {type: "checkbox", disabled: isForAll(name), checked: isForAll(name) || chosen.includes(name), onChange: change(name)}),
         isForAll(name) ? `${name} (for all jobs)` : name,
       ),
+    ),
+    h("p", {className: "examples"},
+      manages() && h("button", {type: "button", onClick: onNew}, "New notifier"),
+      known.filter((one) => manages(one.tags) && (isForAll(one.name) || chosen.includes(one.name))).map(({name}) => h("button", {key: name, type: "button", onClick: () => test(name)}, `Test ${name}`)),
     ),
   );
 }
@@ -220,7 +226,37 @@ function Some({legend, known, chosen = [], onChange}) {
   );
 }
 
-const MORE = ["tags", "placement", "autonomous", "rollout/", "exclude", "only", "locks", "depends_on", ...CONTROLS.filter((one) => !one.choices).map((one) => one.name)];
+const OTHER_CONTROLS = CONTROLS.filter((one) => one.name !== "deadline");
+
+/** When a run must be done, and what makes a success count as a failure. */
+function Expectations({job, set, errorOf}) {
+  const {expect = {}} = job;
+  const [isUsed] = useState(Boolean(job.expect || job.deadline)); // at first: the part stays open when that changes
+  const setRule = (name) => (next) => {
+    const rules = Object.entries({...expect, [name]: next}).filter(([, one]) => one.length > 0);
+    set("expect", rules.length > 0 ? Object.fromEntries(rules) : undefined);
+  };
+  const texts = (name, label, help) =>
+    h(Parsed, {label, help, value: expect[name] || [], toLines: (all) => [].concat(all), fromLines: (lines) => lines.filter((line) => line.trim()), error: errorOf(`expect/${name}`), onChange: setRule(name)});
+  return h("details", {className: "field", open: isUsed || Boolean(errorOf("expect", "deadline")) || undefined},
+    h("summary", null, job.ping ? "Deadline" : "Deadline and expectations"),
+    h(Field, {label: "Must have succeeded by", help: "A time of day such as 06:00, or a duration after the due time such as 2h. It covers the jobs that run after this one, too.", value: job.deadline || "", error: errorOf("deadline"), onChange: (event) => set("deadline", event.target.value || undefined)}),
+    !job.ping && h(Fragment, null,
+      h(Field, {label: "Fails if it takes less than", help: "Such as 10m.", value: expect.min_duration || "", error: errorOf("expect/min_duration"), onChange: (event) => setRule("min_duration")(event.target.value)}),
+      texts("output_contains", "Output must contain, one text a line", "Plain text. A run fails unless it prints each of them."),
+      texts("output_lacks", "Output must not contain, one text a line", "A run fails if it prints one of them, also with exit code 0."),
+    ),
+  );
+}
+
+/** A job that gets parents drops the schedule that the form has suggested, and gets it back without them. */
+function withParents(job, parents, isSuggested) {
+  const [from, to] = parents.length > 0 ? [PRESET, "@manually"] : ["@manually", PRESET];
+  const hasTurned = parents.length > 0 !== job.depends_on?.length > 0;
+  return {...job, depends_on: parents, ...(isSuggested && hasTurned && job.schedule === from && {schedule: to})};
+}
+
+const MORE = ["tags", "placement", "autonomous", "rollout/", "exclude", "only", "locks", "depends_on", ...OTHER_CONTROLS.filter((one) => !one.choices).map((one) => one.name)];
 
 /** A field that needs no form of its own. The first choice is the default. */
 function Control({control: {name, label, help, choices}, job, set, errorOf}) {
@@ -229,7 +265,7 @@ function Control({control: {name, label, help, choices}, job, set, errorOf}) {
 }
 
 /** What most jobs leave as it is. */
-function More({job, set, setJob, errorOf}) {
+function More({job, isFresh, set, setJob, errorOf}) {
   const calendars = (useApi("calendars?limit=1000", {topics: []}).data?.calendars || []).map((one) => one.name);
   const [isOnHosts] = useState(Boolean(job.placement?.hosts)); // at first: the part stays open when that changes
   const lists = (name) => ({error: errorOf(name), onChange: (next) => set(name, next)});
@@ -240,8 +276,8 @@ function More({job, set, setJob, errorOf}) {
     h(Some, {legend: "Not in the times of", known: calendars, chosen: job.exclude, onChange: (next) => set("exclude", next)}),
     h(Some, {legend: "Only in the times of", known: calendars, chosen: job.only, onChange: (next) => set("only", next)}),
     !job.ping && h(Names, {label: "Locks, one a line", help: "Runs of jobs with the same lock wait for each other.", value: job.locks, ...lists("locks")}),
-    h(Parsed, {label: "Runs after these jobs, one a line", help: "After their success. \"report failed\" or \"report any\" is for another end.", value: job.depends_on, toLines: parentLines, fromLines: readParents, ...lists("depends_on")}),
-    CONTROLS.map((control) => h(Control, {key: control.name, control, job, set, errorOf})),
+    h(Parsed, {label: "Runs after these jobs, one a line", help: "After their success. \"report failed\" or \"report any\" is for another end.", value: job.depends_on, toLines: parentLines, fromLines: readParents, error: errorOf("depends_on"), onChange: (next) => setJob(withParents(job, next, isFresh))}),
+    OTHER_CONTROLS.map((control) => h(Control, {key: control.name, control, job, set, errorOf})),
   );
 }
 
@@ -274,7 +310,7 @@ function readJob(text, job) {
   const [file, more] = readYaml(text);
   if (more || !file || !isGroup(file)) throw new Error("write one job here: name, schedule, command");
   const list = [...NAME_LISTS, "depends_on"].find((name) => file[name] && !Array.isArray(file[name]));
-  const group = ["tags", "retry_policy", "config", "ping", "rollout", "params", "calls"].find((name) => file[name] && !isGroup(file[name]));
+  const group = ["tags", "retry_policy", "config", "ping", "rollout", "params", "calls", "expect"].find((name) => file[name] && !isGroup(file[name]));
   if (list) throw new Error(`${list} is a list, such as [a, b]`);
   if (file.placement?.hosts && !Array.isArray(file.placement.hosts)) throw new Error("placement.hosts is a list, such as [a, b]");
   if (group) throw new Error(`${group} has fields of its own`);
@@ -361,19 +397,29 @@ function store(name, base, job) {
 }
 
 /** Errors of these fields appear beside their controls. */
-const SHOWN = [...MORE, ...PIPELINE_FIELDS, "name", "description", "schedule", "timezone", "config", "executor", "command", "webhook", "timeout", "ping/every", "ping/grace", "retry_policy/max_attempts", "retry_policy/initial_interval"];
+const SHOWN = [...MORE, ...PIPELINE_FIELDS, "name", "description", "schedule", "timezone", "config", "executor", "command", "webhook", "timeout", "deadline", "expect/", "ping/every", "ping/grace", "retry_policy/max_attempts", "retry_policy/initial_interval"];
+
+const cloneNotes = (job) =>
+  [
+    "A new job with the same settings.",
+    job.enabled === false ? "It is disabled, as the original is." : "It is enabled as soon as you save it.",
+    job.ping && "It gets its own ping URL.",
+    JSON.stringify(job.config || {}).includes(MASK) && `Secrets are not copied: replace each ${MASK}, with "Edit as YAML".`,
+  ].filter(Boolean).join(" ");
 
 export function Editor({name, query, now}) {
-  const {data: stored, error: missing} = useApi(name ? `jobs/${name}` : null, {topics: []});
+  const original = name ? "" : query.get("from");
+  const {data: stored, error: missing} = useApi(name || original ? `jobs/${encodeURIComponent(name || original)}` : null, {topics: []});
   const place = name ? `jobs/${name}` : `new?${query}`;
   const [edit, setEdit, isOld] = useDraft(place); // {base, job, written}: what was read when the first key was pressed, what it has become, and the text as YAML
   const [first] = useState(() => fresh(query));
   const [problem, setProblem] = useState(null);
   const [conflict, setConflict] = useState(null);
-  const base = edit?.base || (name ? stored : first);
+  const [isAdding, setAdding] = useState(false); // a notifier
+  const base = edit?.base || (name ? stored : original ? stored && cloned(stored) : first);
   const job = edit?.job || base;
   const meaning = useMeaning(job);
-  if (!job) return h(Waiting, {what: `job ${name}`, error: missing});
+  if (!job) return h(Waiting, {what: `job ${name || original}`, error: missing});
   const setJob = (next, written = null) => setEdit({base, job: next, written});
   const set = (one, next) => setJob({...job, [one]: next});
   const errorOf = (...fields) =>
@@ -403,8 +449,8 @@ export function Editor({name, query, now}) {
   const others = problem && (problem.errors.filter((one) => !SHOWN.some((shown) => one.field.startsWith(`/${shown}`))).map((one) => `${field(one.field)}: ${one.message}`).join("; ") || (problem.errors.length ? "See the fields above." : problem.message));
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), name && h(Fragment, null, " / ", h("a", {href: `#/jobs/${name}`}, name))),
-    h("h1", null, name ? `Edit ${name}` : "New job"),
-    !name && h("p", {className: "lead"}, "Or take jobs ", h("a", {href: "#/import"}, "from files"), "."),
+    h(Title, {lead: original ? cloneNotes(job) : !name && h(Fragment, null, "Or take jobs ", h("a", {href: "#/import"}, "from files"), ".")}, name ? `Edit ${name}` : original ? `Clone ${original}` : "New job"),
+    isAdding && h(NewNotifier, {onMade: (made) => Object.keys(made.tags).length > 0 && set("notify", [...(job.notify || []), made.name]), onClose: () => setAdding(false)}),
     isOld && h(OldDraft, {onDrop: () => setEdit(null)}),
     conflict && h(Conflict, {conflict, mine: mergePatch(base, job), onBoth: saveBoth, onTheirs: showTheirs}),
     h("div", {className: "sides editor"},
@@ -421,13 +467,14 @@ export function Editor({name, query, now}) {
         job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
         !job.ping?.every && h(Schedule, {job, set, meaning, errorOf, now}),
         h(Limits, {job, set, errorOf}),
-        h(Notifiers, {job, set}),
-        h(More, {key: base.version, job, set, setJob, errorOf}),
+        h(Notifiers, {job, set, onNew: () => setAdding(true)}),
+        h(Expectations, {key: `expect ${base.version}`, job, set, errorOf}),
+        h(More, {key: base.version, isFresh: !name && !original, job, set, setJob, errorOf}),
         !job.ping && h(PipelineFields, {key: `pipeline ${base.version}`, job, set, errorOf}),
         others && h("p", {className: "field problem", role: "alert"}, `Not saved. ${others}`),
         h("div", {className: "actions"},
           h(Action, {needs: "editor", primary: true, type: "submit", disabled: Boolean(meaning?.error && !job.depends_on && !job.ping?.every)}, "Save"),
-          h("a", {className: "button", href: name ? `#/jobs/${name}` : "#/jobs", onClick: () => forgetDraft(place)}, "Leave without saving"),
+          h("a", {className: "button", href: name || original ? `#/jobs/${name || original}` : "#/jobs", onClick: () => forgetDraft(place)}, "Cancel"),
         ),
       ),
       h(Preview, {job, written: edit?.written, setJob, meaning, now}),

@@ -96,7 +96,7 @@ export function NewHostToken({now}) {
           h(Choice, {legend: "The token ends after", name: "ends", options: ENDS, chosen: draft.expires_in, onChange: set("expires_in")}),
           h(Check, {text: "Ephemeral: remove a host an hour after it is lost", checked: draft.ephemeral, onChange: set("ephemeral")}),
           problem && h("p", {className: "field problem", role: "alert"}, `Not made. ${explain(problem)}`),
-          h("div", {className: "actions"}, h(Action, {needs: "administrator", primary: true, type: "submit"}, "Make the token"), h("a", {className: "button", href: "#/hosts"}, "Leave without one")),
+          h("div", {className: "actions"}, h(Action, {needs: "administrator", primary: true, type: "submit"}, "Make the token"), h("a", {className: "button", href: "#/hosts"}, "Cancel")),
         ),
   );
 }

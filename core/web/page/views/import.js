@@ -111,7 +111,7 @@ export function Import() {
       h("div", {className: "actions"},
         !isDone && h(Action, {needs: "editor", primary: true, type: "submit", disabled: isBusy || todo.length === 0}, promise(todo)),
         isDone && items.some(isRaced) && h(Button, {primary: true, onClick: () => run(() => plan(items.map(({list, json}) => ({list, json}))), {})}, "Compare again"),
-        h("a", {className: "button", href: "#/jobs"}, isDone ? "To the jobs" : "Leave without a change"),
+        h("a", {className: "button", href: "#/jobs"}, isDone ? "To the jobs" : "Cancel"),
       ),
     ),
   );

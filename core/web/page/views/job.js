@@ -3,15 +3,17 @@ import {Fragment, h, useEffect, useState} from "../h.js";
 import {may, useApi} from "../api.js";
 import {after, capital, count, duration, editable, exactly, field, hasSchedule, healthMark, healthWords, kind, number, openRuns, parentsOf, place, placement, plain, readTime, result, rollout, value, when, zoneName} from "../words.js";
 import {OPTIONAL} from "../fields.js";
+import {childrenOf} from "../job-list.js";
+import {returnsTo} from "../versions.js";
 import {Durations} from "../parts/charts.js";
 import {Change} from "../parts/table.js";
-import {act, Action, Button, cancel, Check, Confirm, disable, enable, JobLink, joined, Mark, NextTimes, runNow, say, Title, Waiting} from "../parts/parts.js";
+import {act, Action, Button, cancel, Confirm, disable, enable, JobLink, joined, Linked, Mark, NextTimes, runNow, say, Title, Waiting} from "../parts/parts.js";
 import {Approval} from "../parts/approval.js";
 import {Backfills} from "../parts/backfills.js";
-import {later} from "../parts/later.js";
+import {Later, later} from "../parts/later.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
-import {PingUrl} from "../parts/ping.js";
-import {Join, PipelineLink} from "../parts/round.js";
+import {Pings} from "../parts/ping.js";
+import {Join} from "../parts/round.js";
 import {valueText} from "../parts/values.js";
 
 const JobCopies = later("JobCopies");
@@ -195,18 +197,40 @@ function pipelineSettings({params, outputs, skip_exit_codes: codes, approval, ca
   ];
 }
 
-/** The fields that a person looks for, then all others that differ from nothing. */
-function settings(job) {
-  const {config = {}, retry_policy: retry, executor} = job;
+const code = (text) => h("code", null, text);
+
+/** The command, request or image, and the other options of the executor. */
+function Work({job}) {
+  const {config = {}, executor} = job;
   const main = {shell: config.command || config.argv?.join(" "), http: `${config.method || "POST"} ${config.url}`}[executor];
   const options = Object.entries(config).filter(([name]) => !main || !["command", "argv", "url", "method"].includes(name));
-  const code = (text) => h("code", null, text);
+  const option = ([name, one]) => [name, name === "env" ? Object.entries(one).map(([key, text]) => h("div", {key}, code(`${key}=${value(text)}`))) : code(value(one))];
+  return h("section", null,
+    h("div", {className: "title"},
+      h("h2", null, main ? (executor === "http" ? "Web request" : "Command") : `Runs with ${executor}`),
+      may("operator") && h("a", {href: `#/jobs/${job.name}/run`}, "Run once with changes"),
+    ),
+    main && h("pre", {className: "code work", tabIndex: 0}, main),
+    h(Terms, {of: options.map(option)}),
+  );
+}
+
+const Terms = ({of}) => of.length > 0 && h("dl", null, of.map(([name, text]) => h("div", {key: name}, h("dt", null, capital(name)), h("dd", null, text))));
+
+function expectations({min_duration: least = "", output_contains: wanted = [], output_lacks: unwanted = []} = {}) {
+  const texts = (all) => joined([].concat(all).map(code));
+  return [least && ["Fails if it takes less than", least], wanted.length > 0 && ["Its output must contain", texts(wanted)], unwanted.length > 0 && ["Its output must not contain", texts(unwanted)]];
+}
+
+const TagLink = ([key, text]) => h("a", {href: `#/jobs?${new URLSearchParams({[`tag.${key}`]: text})}`}, `${key}=${text}`);
+
+/** The fields that a person looks for, then all others that differ from nothing. */
+function settings(job) {
+  const {retry_policy: retry} = job;
   return [
-    main && [executor === "http" ? "Web request" : "Command", code(main)],
-    executor && !main && ["What runs", executor],
-    job.ping && ["Runs elsewhere and reports to", h(PingUrl, {job})],
     job.ping && ["A ping may be late by", job.ping.grace],
-    ...options.map(([name, one]) => [name, name === "env" ? Object.entries(one).map(([key, text]) => h("div", {key}, code(`${key}=${value(text)}`))) : code(value(one))]),
+    job.deadline && ["Deadline", job.deadline.includes(":") ? `${job.deadline} ${zoneName(job.timezone)}` : `${job.deadline} after the due time`],
+    ...expectations(job.expect),
     job.placement && ["Runs on", job.cron_entry ? "each host that has adopted its line" : placement(job.placement)],
     job.autonomous && ["Autonomous", "The host runs it, also without the cluster"],
     rollout(job.rollout) && ["Rollout", rollout(job.rollout)],
@@ -215,25 +239,17 @@ function settings(job) {
     job.concurrency && ["If the previous run is still running", OVERLAP[job.concurrency]],
     job.missed_run_policy && ["Runs missed in an outage", MISSED[job.missed_run_policy]],
     job.after_last && ["After its last run", AFTER_LAST[job.after_last]],
-    ["Tags", Object.entries(job.tags).map((tag) => tag.join("=")).join(", ") || "none"],
+    ["Tags", Object.keys(job.tags).length > 0 ? joined(Object.entries(job.tags).map(TagLink)) : "none"],
     job.depends_on?.length > 0 && ["Runs after", h(Parents, {job})],
     ...pipelineSettings(job),
     ...Object.entries(SHARED).map(([name, [list, text]]) => job[name]?.length > 0 && [text, links(list, job[name])]),
-    ...OPTIONAL.filter((name) => name !== "after_last").map(
+    ...OPTIONAL.filter((name) => !["after_last", "deadline"].includes(name)).map(
       (name) => job[name] && job[name] !== "0s" && [name.replaceAll("_", " "), String(job[name])],
     ),
   ].filter(Boolean);
 }
 
-function Settings({job}) {
-  return h("section", null,
-    h("div", {className: "title"},
-      h("h2", null, "Settings"),
-      may("operator") && job.executor && h("a", {href: `#/jobs/${job.name}/run`}, "Run once with changes"),
-    ),
-    h("dl", null, settings(job).map(([name, text]) => h("div", {key: name}, h("dt", null, capital(name)), h("dd", null, text)))),
-  );
-}
+const Settings = ({job}) => h("section", null, h("h2", null, "Settings"), h(Terms, {of: settings(job)}));
 
 function Versions({job, versions, now, asked}) {
   const [restored, setRestored] = useState(null);
@@ -248,11 +264,12 @@ function Versions({job, versions, now, asked}) {
       may("administrator") && h("a", {href: `#/settings/audit?job=${job.name}`}, "Audit log"),
     ),
     h("ul", {className: "versions"},
-      versions.map((one) =>
+      versions.map((one, i) =>
         h("li", {key: one.version},
           h("p", null,
             h("strong", null, when(Date.parse(one.updated_at), now)),
             `${one.updated_by ? ` by ${one.updated_by}` : ""}, version ${one.version}`,
+            returnsTo(versions, i) > 0 && `: back to version ${returnsTo(versions, i)}`,
             one.version !== job.version && h(Action, {needs: "editor", className: "after", onClick: () => setRestored(one)}, "Restore"),
           ),
           one.changes === null && h("p", {className: "quiet"}, "The version before is not kept."),
@@ -288,8 +305,11 @@ function times(job) {
 
 const STOPPED = {ended: "Its last due time has passed. ", max_runs: "It has reached max_runs. ", quarantined: "Nothing starts it until you enable it. "};
 
-function Lead({job, pause, now}) {
+const FOLLOWERS = 5; // in the head
+
+function Lead({job, steps, pause, now}) {
   const {health} = job;
+  const below = childrenOf(steps, job.id).filter(Boolean);
   return h(Fragment, null,
     h(Mark, {of: healthMark(health)}),
     h("strong", null, `${health.state === "ok" ? "OK" : capital(healthWords(health))}. `),
@@ -298,7 +318,8 @@ function Lead({job, pause, now}) {
     !job.enabled && STOPPED[job.disabled_reason],
     after(job) && h(Fragment, null, "Runs after ", h(Parents, {job}), ". "),
     times(job),
-    job.description,
+    below.length > 0 && h(Fragment, null, "Starts ", joined(below.slice(0, FOLLOWERS).map((name) => h(JobLink, {name}))), below.length > FOLLOWERS && ` and ${below.length - FOLLOWERS} more`, ". "),
+    job.description && h("span", {className: "purpose"}, h(Linked, {text: job.description})),
   );
 }
 
@@ -355,40 +376,28 @@ function Calls({job}) {
 function Head({job, now}) {
   const {name} = job;
   const pause = usePauses().find((one) => one.id === job.health.pause);
+  const steps = useApi(`jobs/${job.id}/pipeline`, {topics: [], everyMs: 600000}).data?.steps || [];
   const [isPausing, setPausing] = useState(false);
   const [isLeaving, setLeaving] = useState(false);
-  const [isEnding, setEnding] = useState(false);
-  const [keepsLine, setKeepsLine] = useState(false);
   const needs = job.cron_entry ? "administrator" : "editor";
-  const running = job.open_runs?.running ?? job.running;
-  const remove = () =>
-    act("DELETE", `jobs/${name}?cancel=${isEnding}${keepsLine ? "&keep_cron_line=true" : ""}`, undefined, () => {
-      location.hash = "#/jobs";
-      say(`${name} is deleted.`);
-    });
   const actions = h(Fragment, null,
     !job.quarantined && h(Action, {primary: true, onClick: () => runNow(name)}, "Run now"),
-    h(PipelineLink, {job}),
     pause ? h(Resume, {pause, name}) : job.enabled && h(Action, {onClick: () => setPausing(true)}, "Pause"),
     job.enabled ? h(Action, {onClick: () => disable(name)}, "Disable") : h(Action, {onClick: () => enable(name)}, "Enable"),
     h(Action, {needs, onClick: () => (location.hash = `#/jobs/${name}/edit`)}, "Edit"),
+    !job.cron_entry && h(Action, {needs, onClick: () => (location.hash = `#/new?from=${name}`)}, "Clone"),
     h(Action, {needs, onClick: () => setLeaving(true)}, "Delete"),
   );
   return h(Fragment, null,
-    h(Title, {actions, lead: h(Lead, {job, pause, now}), below: h(Evidence, {job})}, name),
+    h(Title, {actions, lead: h(Lead, {job, steps, pause, now}), below: h(Evidence, {job})}, name),
+    h("nav", {className: "ways", "aria-label": `More about ${name}`},
+      (steps.length > 1 || job.depends_on?.length > 0) && h("a", {href: `#/jobs/${name}/pipeline`}, "Pipeline"),
+      h("a", {href: `#/runs?job=${name}`}, "Its runs"),
+      h("a", {href: `#/jobs/${name}/trends`}, "Trends"),
+      h("a", {href: `#/search?job=${name}`}, "Search its output"),
+    ),
     isPausing && h(PauseDialog, {which: {jobs: [name]}, onClose: () => setPausing(false)}),
-    isLeaving &&
-      h(Confirm, {title: `Delete ${name}?`, action: `Delete ${name}`, onConfirm: remove, onClose: () => setLeaving(false)},
-        h("ul", null,
-          h("li", null, running ? `${count(running, "active run")} will finish.` : "It has no active run."),
-          h("li", null, "It runs at no further time. Runs that wait are cancelled."),
-          job.autonomous && h("li", null, "A host that is away keeps running it until it is back."),
-          job.cron_entry && h("li", null, keepsLine ? "Its crontab line stays a comment." : "Cron runs the original line again."),
-          h("li", null, "The job and its versions cannot be brought back. Its past runs stay in the history for a while."),
-        ),
-        job.cron_entry && h(Check, {text: "Leave the line a comment, so that nothing runs", checked: keepsLine, onChange: setKeepsLine}),
-        job.running > 0 && h(Check, {text: "Also cancel active runs", checked: isEnding, onChange: setEnding}),
-      ),
+    isLeaving && h(Later, {part: "DeleteJob", job, onClose: () => setLeaving(false)}),
   );
 }
 
@@ -407,9 +416,14 @@ export function Job({name, query, now}) {
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, now})),
     h(Join, {join: job.join, now}),
     h(Backfills, {name, now}),
-    runs.length > 2 && h(Durations, {runs, typical: job.typical_ms}),
+    runs.length > 2 && h(Durations, {runs, typical: job.typical_ms, job: name}),
     h("div", {className: "sides"},
-      h("div", null, (job.autonomous || job.copies?.all > 0) && h(JobCopies, {job, now}), h(Story, {job: name, runs, versions, missed, now}), versions.length > 0 && h(Versions, {job, versions, now, asked: query.has("versions")})),
+      h("div", null,
+        job.ping ? h(Pings, {job}) : h(Work, {job}),
+        (job.autonomous || job.copies?.all > 0) && h(JobCopies, {job, now}),
+        h(Story, {job: name, runs, versions, missed, now}),
+        versions.length > 0 && h(Versions, {job, versions, now, asked: query.has("versions")}),
+      ),
       h("div", null,
         h(Upcoming, {job, now}),
         h(DidItRun, {name, first: asked ? Date.parse(asked.scheduled_time) : now, now}),

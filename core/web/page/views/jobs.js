@@ -1,14 +1,14 @@
 // All jobs: find one, see how each goes, and change many at once.
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, may, useApi} from "../api.js";
-import {after, coming, count, distance, hasSchedule, result, when} from "../words.js";
-import {Bulk} from "../parts/bulk.js";
+import {about, after, capital, coming, count, distance, hasSchedule, number, result, when, zone, zoneName} from "../words.js";
+import {address, ALL, BY_HEALTH, countRequest, countStates, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted} from "../job-list.js";
 import {Strip} from "../parts/charts.js";
 import {Health} from "../parts/health.js";
+import {Later} from "../parts/later.js";
 import {Action, Button, explain, say, useRested, Waiting} from "../parts/parts.js";
 import {PauseDialog, PauseNotices, usePauses} from "../parts/pauses.js";
 
-const MOST = 1000; // rows that the API gives at once
 const STATES = [
   ["all", "All"],
   ["attention", "Need attention"],
@@ -23,39 +23,38 @@ const RESULTS = [
   ["timeout", "timed out"],
   ["lost", "lost"],
 ];
-const ALL = {q: "", state: "all", last_status: "", tag: ""};
-
-const readTag = (tag) => [tag.slice(0, tag.indexOf("=")), tag.slice(tag.indexOf("=") + 1)];
-
-/** The filter as parameters of the page's address. */
-function parameters(filter) {
-  const all = new URLSearchParams();
-  const [key, value] = readTag(filter.tag);
-  if (filter.q) all.set("q", filter.q);
-  if (filter.state !== "all") all.set("state", filter.state);
-  if (filter.last_status) all.set("last_status", filter.last_status);
-  if (filter.tag) all.set(`tag.${key}`, value);
-  return all;
-}
-
-/** The same for a request. Its `state=paused` means disabled jobs, so the page asks by health. */
-const request = (address) => address.replace(/(^|&)state=(?=paused|disabled)/, "$1health=");
-
-function readFilter(query) {
-  const [key, value] = [...query].find(([name]) => name.startsWith("tag.")) || [];
-  const given = Object.fromEntries(["q", "state", "last_status"].map((name) => [name, query.get(name) || ALL[name]]));
-  return {...ALL, ...given, tag: key ? `${key.slice(4)}=${value}` : ""};
-}
+/** Class, title, the order that a click on it chooses, and that order in words. */
+const COLUMNS = [
+  ["job", "Job", "name", "name"],
+  ["recent", "Last 20 runs", "last_run", "last run"],
+  ["result", "Health", "health", "health"],
+  ["usual", "Usually", "duration", "duration"],
+  ["schedule", "Schedule"],
+  ["next", "Next run", "next_run", "next run"],
+];
+const SORTS = [["", "default"], ...COLUMNS.filter(([, , sort]) => sort).map(([, , sort, text]) => [sort, text])];
+const TAGS = 3; // in a row
+const TOPICS = {topics: ["job", "run", "cluster"]}; // pauses are events of the cluster
 
 const WAITS = {ended: "has ended", max_runs: "has had all its runs", failures: "disabled after its failures", quarantined: "quarantined"};
+
+const Below = ({children}) => h("small", {className: "quiet"}, children);
 
 function nextRun(job, now) {
   if (job.held) return "its schedule cannot be read";
   if (!job.enabled) return WAITS[job.disabled_reason] || "once it is enabled";
   const next = job.next_run && Date.parse(job.next_run);
-  if (next) return h("span", {className: "whole"}, when(next, now), h("span", {className: "quiet"}, ` ${coming(next, now)}`));
+  if (next) return h(Fragment, null, when(next, now), " ", h(Below, null, coming(next, now)));
   if (job.health.state === "paused") return "after the pause";
-  return after(job) || (hasSchedule(job) ? "no further time" : "only when triggered");
+  return hasSchedule(job) ? "no further time" : "";
+}
+
+function Schedule({job}) {
+  const lines = [].concat(job.schedule || []).join(", ");
+  const own = job.ping?.every ? `a ping every ${job.ping.every}` : hasSchedule(job) && `${job.ping ? "a ping " : ""}${job.schedule_description || lines}`;
+  const text = [own, after(job)].filter(Boolean).join(", and ") || "only when triggered";
+  const isElsewhere = hasSchedule(job) && !job.ping?.every && job.timezone !== zone();
+  return h(Fragment, null, h("span", {className: "clamp", title: own ? `${text}: ${lines}` : text}, text), isElsewhere && h(Below, null, zoneName(job.timezone)));
 }
 
 /** The newest run, beside a health that has no reason. */
@@ -65,113 +64,154 @@ function newest({recent: [run]}, now) {
   return result(run, now) + ago;
 }
 
-function Row({job, now, chosen, onChoose}) {
+function Tags({job, onTag}) {
+  const tags = Object.entries(job.tags).map((tag) => tag.join("="));
+  return tags.length > 0 && h("small", {className: "tags quiet"},
+    tags.slice(0, TAGS).map((tag) => h("button", {key: tag, type: "button", tabIndex: -1, title: `Only jobs with ${tag}`, onClick: () => onTag(tag)}, tag)), // keys have the filter "Tag"
+    tags.length > TAGS && h("span", {title: tags.join(", ")}, `+${tags.length - TAGS}`),
+  );
+}
+
+function Row({job, now, chosen, onChoose, onTag}) {
   const {health} = job;
   return h("tr", {className: ["disabled", "paused"].includes(health.state) ? "resting" : undefined},
     may("operator") &&
       h("td", {className: "pick"}, h("input", {type: "checkbox", checked: chosen, onChange: onChoose, "aria-label": `Choose ${job.name}`})),
-    h("th", {scope: "row"}, h("a", {href: `#/jobs/${job.name}`}, job.name), job.tags.team && h("span", {className: "tag"}, job.tags.team)),
+    h("th", {scope: "row"}, h("a", {href: `#/jobs/${job.name}`, title: job.description || undefined}, job.name), h(Tags, {job, onTag})),
     h("td", {className: "recent"}, h(Strip, {runs: job.recent})),
-    h("td", {className: "result"}, h(Health, {health}), health.state === "ok" && h("span", {className: "quiet"}, `, ${newest(job, now)}`)),
+    h("td", {className: "result"}, h("span", {className: "clamp"}, h(Health, {health}), health.state === "ok" && h("span", {className: "quiet"}, `, ${newest(job, now)}`))),
+    h("td", {className: "usual"}, job.typical_ms === null || job.ping ? "" : about(job.typical_ms)),
+    h("td", {className: "schedule"}, h(Schedule, {job})),
     h("td", {className: "next"}, nextRun(job, now)),
   );
 }
 
-function Filters({filter, setFilter, data, search}) {
-  const counts = data.counts ? {...data.counts, paused: data.counts.health.paused, disabled: data.counts.health.disabled} : {};
-  const set = (name) => (event) => setFilter({...filter, [name]: event.target.value});
-  return h("form", {className: "filters", role: "search", onSubmit: (event) => event.preventDefault()},
+function Filters({view, change, counts, tags, search}) {
+  const set = (name) => (event) => change({[name]: event.target.value});
+  const select = (name, label, options) =>
+    h("label", null, `${label} `, h("select", {value: view[name], onChange: set(name)}, options.map(([value, text]) => h("option", {key: value, value}, text))));
+  const known = [...new Set([...tags, view.tag])].filter(Boolean);
+  const keys = [...new Set(known.map((tag) => readTag(tag)[0]))];
+  return h("form", {className: "filters of-jobs", role: "search", onSubmit: (event) => event.preventDefault()},
     h("label", {className: "search"},
       h("span", {className: "hidden"}, "Find a job"),
-      h("input", {ref: search, type: "search", placeholder: "Find by name or description", value: filter.q, onChange: set("q")}),
+      h("input", {ref: search, type: "search", placeholder: "Find by name or description", value: view.q, onChange: set("q")}),
     ),
     h("fieldset", {className: "choice"},
       h("legend", {className: "hidden"}, "State"),
       STATES.map(([value, text]) =>
         h("label", {key: value},
-          h("input", {type: "radio", name: "state", value, checked: filter.state === value, onChange: set("state")}),
-          h("span", null, text, " ", h("b", null, counts[value])),
+          h("input", {type: "radio", name: "state", value, checked: view.state === value, onChange: set("state")}),
+          h("span", null, text, " ", h("b", null, counts && number(counts[value]))),
         ),
       ),
     ),
-    h("label", null,
-      "Last result ",
-      h("select", {value: filter.last_status, onChange: set("last_status")}, RESULTS.map(([value, text]) => h("option", {key: value, value}, text))),
+    h("div", {className: "selects"},
+      select("tag", "Tag", [["", "any"], ...known.map((tag) => [tag, tag])]),
+      select("last_status", "Last result", RESULTS),
+      select("group", "Group by", [["", "nothing"], [BY_HEALTH, "health"], ...keys.map((key) => [`tag.${key}`, `tag ${key}`])]),
+      select("sort", "Sort by", SORTS),
     ),
-    (data.tags?.length > 0 || filter.tag) &&
-      h("label", null,
-        "Tag ",
-        h("select", {value: filter.tag, onChange: set("tag")},
-          [...new Set(["", filter.tag, ...(data.tags || [])])].map((value) => h("option", {key: value, value}, value || "any")),
-        ),
-      ),
   );
 }
 
-const idsOf = (jobs) => new Set(jobs.map((job) => job.id));
+/** Chooses these jobs, or none of them. */
+const ChooseAll = ({jobs, chosen, choose, label}) =>
+  may("operator") &&
+  h("td", {className: "pick"}, h("input", {type: "checkbox", checked: jobs.every((job) => chosen.has(job.id)), onChange: ({target}) => choose(jobs, target.checked), "aria-label": label}));
 
-function Table({jobs, chosen, setChosen, now}) {
-  const choose = (id) => () => {
-    const next = new Set(chosen);
-    if (!next.delete(id)) next.add(id);
-    setChosen(next);
-  };
-  const chooseAll = ({target}) => setChosen(idsOf(target.checked ? jobs : []));
-  return h("table", {className: "jobs"},
-    h("thead", null,
-      h("tr", null,
-        may("operator") && h("td", null, h("input", {type: "checkbox", checked: jobs.every((job) => chosen.has(job.id)), onChange: chooseAll, "aria-label": "Choose all that are shown"})),
-        ["Job", "Last 20 runs", "Health", "Next run"].map((name) => h("th", {key: name, scope: "col"}, name)),
-      ),
+function GroupHead({name, jobs, isByHealth, ...choice}) {
+  const {attention} = countStates(jobs);
+  return h("tr", {className: "heading"},
+    h(ChooseAll, {jobs, ...choice, label: `Choose the group ${name}`}),
+    h("th", {scope: "rowgroup", colSpan: COLUMNS.length},
+      isByHealth ? capital(name) : name,
+      h("span", {className: "tag"}, count(jobs.length, "job"), attention > 0 && !isByHealth && `, ${count(attention, "needs", "need")} attention`),
     ),
-    h("tbody", null, jobs.map((job) => h(Row, {key: job.id, job, now, chosen: chosen.has(job.id), onChoose: choose(job.id)}))),
   );
+}
+
+function Table({jobs, view, change, chosen, choose, now}) {
+  const row = (job) => h(Row, {key: job.id, job, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
+  const column = ([name, title, sort, words]) =>
+    h("th", {key: name, scope: "col", className: name, "aria-sort": sort === view.sort ? (["last_run", "duration"].includes(sort) ? "descending" : "ascending") : undefined},
+      sort ? h("button", {type: "button", title: `Sort by ${words}`, onClick: () => change({sort: sort === view.sort ? "" : sort})}, title) : title,
+    );
+  return h("table", {className: "jobs"},
+    h("thead", null, h("tr", null, h(ChooseAll, {jobs, chosen, choose, label: "Choose all that are shown"}), COLUMNS.map(column))),
+    grouped(jobs, view.group).map((group) =>
+      h("tbody", {key: group.name}, group.name && h(GroupHead, {...group, isByHealth: view.group === BY_HEALTH, chosen, choose}), group.jobs.map(row)),
+    ),
+  );
+}
+
+/** The rows of a view, and the numbers of its jobs by state: null if they are too many to count. */
+function useJobs(view) {
+  const asked = {...view, q: useRested(view.q)};
+  const matching = useApi(isNarrowed(asked) ? countRequest(asked) : null, TOPICS).data;
+  const areMany = Boolean(matching?.next_cursor);
+  const {path, limit, isOrdered} = request(asked, areMany);
+  const {data, error} = useApi(path, TOPICS);
+  const place = address(asked);
+  useEffect(() => history.replaceState(null, "", `#/jobs${place && `?${place}`}`), [place]); // the way back leads to the same list
+  const ofAll = data?.counts && {...data.counts, paused: data.counts.health.paused, disabled: data.counts.health.disabled};
+  const counts = isNarrowed(asked) ? matching && !areMany && countStates(matching.jobs) : ofAll;
+  return {data, error, limit, isOrdered, counts, pathOfAll: request({...asked, rows: MOST}, areMany).path};
+}
+
+function title(total, matching) {
+  if (total === undefined) return "Jobs";
+  return `${matching < total ? `${number(matching)} of ` : ""}${count(total, "job")}`;
 }
 
 export function Jobs({query, now}) {
-  const [filter, setFilter] = useState(() => readFilter(query));
+  const [view, setView] = useState(() => readView(query));
   const [chosen, setChosen] = useState(new Set());
-  const [limit, setLimit] = useState(50);
   const [isPausing, setPausing] = useState(false);
   const search = useRef(null);
-  const asked = useRested(parameters(filter).toString());
-  const path = (rows) => `jobs?overview=true&limit=${rows}${asked && `&${request(asked)}`}`;
-  const {data, error} = useApi(path(limit), {topics: ["job", "run", "cluster"]}); // pauses are events of the cluster
+  const {data, error, limit, isOrdered, counts, pathOfAll} = useJobs(view);
   const pauses = usePauses();
   const isReady = Boolean(data);
   const find = query.has("find");
   useEffect(() => {
-    if (isReady && find) search.current.focus();
+    if (isReady && find) search.current?.focus();
   }, [isReady, find]);
-  useEffect(() => history.replaceState(null, "", `#/jobs${asked && `?${asked}`}`), [asked]); // the way back leads to the same list
   if (!data) return h(Waiting, {what: "the jobs", error});
-  const shown = data.jobs.filter((job) => chosen.has(job.id));
-  const chooseMore = () => {
-    setLimit(MOST);
-    call("GET", path(MOST)).then((all) => setChosen(idsOf(all.jobs)), (problem) => say(`Not chosen: ${explain(problem)}`));
+  const change = (values) => setView({...view, ...values});
+  const choose = (some, isChosen) => {
+    const next = new Set(chosen);
+    some.forEach((job) => (isChosen ? next.add(job.id) : next.delete(job.id)));
+    setChosen(next);
   };
-  const more = data.next_cursor && shown.length === data.jobs.length &&
+  const isCut = Boolean(data.next_cursor);
+  const jobs = sorted(data.jobs, view.sort);
+  const shown = jobs.filter((job) => chosen.has(job.id));
+  const chooseMore = () => {
+    change({rows: MOST});
+    call("GET", pathOfAll).then((all) => choose(all.jobs, true), (problem) => say(`Not chosen: ${explain(problem)}`));
+  };
+  const more = isCut && shown.length === jobs.length &&
     h(Fragment, null, `More jobs match than these ${shown.length}. `, limit < MOST && h("button", {type: "button", onClick: chooseMore}, "Show and choose them, too"));
   return h(Fragment, null,
     h("div", {className: "title"},
-      h("h1", null, data.counts ? count(data.counts.all, "job") : "Jobs"),
+      h("h1", null, title(data.counts?.all, counts ? counts[view.state] : undefined)),
       h("div", {className: "actions"},
-        h(Action, {everywhere: !filter.tag, onClick: () => setPausing(true)}, filter.tag ? "Pause all with this tag" : "Pause all jobs"),
+        h(Action, {everywhere: !view.tag, onClick: () => setPausing(true)}, view.tag ? "Pause all with this tag" : "Pause all jobs"),
         may("editor") && h("a", {className: "button primary", href: "#/new"}, "New job"),
       ),
     ),
-    isPausing && h(PauseDialog, {which: filter.tag ? {tags: Object.fromEntries([readTag(filter.tag)])} : {}, onClose: () => setPausing(false)}),
+    isPausing && h(PauseDialog, {which: view.tag ? {tags: Object.fromEntries([readTag(view.tag)])} : {}, onClose: () => setPausing(false)}),
     h(PauseNotices, {pauses, now}),
-    h(Filters, {filter, setFilter, data, search}),
-    chosen.size > 0 && h(Bulk, {jobs: shown, hidden: chosen.size - shown.length, more, onClear: () => setChosen(new Set())}),
-    data.jobs.length > 0
-      ? h(Table, {jobs: data.jobs, chosen, setChosen, now})
-      : h("p", {className: "quiet"}, "No job matches. ", h("button", {type: "button", onClick: () => setFilter(ALL)}, "Show all jobs")),
-    data.next_cursor &&
+    h(Filters, {view, change, counts, tags: data.tags || [], search}),
+    isCut && (view.group || !isOrdered) &&
+      h("p", {className: "notice"}, `Only the first ${count(jobs.length, "job")} are ${view.group ? "grouped" : "sorted"} here. Choose a tag or enter a name to see the others.`),
+    chosen.size > 0 && h(Later, {part: "Bulk", jobs: shown, hidden: chosen.size - shown.length, more, onClear: () => setChosen(new Set())}),
+    jobs.length > 0
+      ? h(Table, {jobs, view, change, chosen, choose, now})
+      : h("p", {className: "quiet"}, isCut ? "None of the first jobs matches. " : "No job matches. ", h("button", {type: "button", onClick: () => change(ALL)}, "Show all jobs")),
+    isCut &&
       h("p", {className: "further"},
-        limit < MOST
-          ? h(Button, {onClick: () => setLimit(Math.min(MOST, limit + 50))}, "Show 50 more")
-          : `These are the first ${MOST}. Find others by name.`,
+        limit < MOST && jobs.length === limit ? h(Button, {onClick: () => change({rows: Math.min(MOST, limit + ROWS)})}, "Show more") : "More jobs can match. Find them by name or tag.",
       ),
   );
 }

@@ -1,13 +1,14 @@
 // Notifiers, which send a message when a job fails, recovers or is missed.
 import {Fragment, h, useState} from "../h.js";
-import {manages, useApi} from "../api.js";
-import {kind, result, when} from "../words.js";
+import {call, manages, ownTags, useApi} from "../api.js";
+import {cause, kind, result, when} from "../words.js";
+import {labelLines, readLabels, refusal} from "../document.js";
 import {FORMS} from "../fields.js";
 import {filled, notifierType, receiver, TYPES} from "../notifier-types.js";
 import {Choice, DocumentForm, Field, Lines, Options} from "../parts/form.js";
 import {Health} from "../parts/health.js";
 import {List, LISTED, served} from "../parts/lists.js";
-import {act, Action, Check, Mark, say} from "../parts/parts.js";
+import {act, Action, Ask, Check, Mark, say} from "../parts/parts.js";
 
 const EVENTS = [
   ["failed", "fails", "failures"],
@@ -16,10 +17,16 @@ const EVENTS = [
   ["running_too_long", "runs too long", "long runs"],
   ["silent", "has no success for too long", "silence"],
   ["held", "cannot be scheduled or placed", "held jobs"],
+  ["deadline_at_risk", "is likely to miss its deadline", "deadlines at risk"],
+  ["deadline_missed", "misses its deadline", "missed deadlines"],
   ["approval", "waits for approval", "approvals"],
   ["blocked", "is skipped because of another job", "blocked jobs"],
+  ["unusual", "succeeds, but with an unusual duration or amount of output", "unusual runs"],
 ];
-const USUAL = EVENTS.map(([event]) => event).filter((event) => event !== "blocked"); // the job that failed sends a message
+const USUAL = EVENTS.map(([event]) => event).filter((event) => !["blocked", "unusual"].includes(event)); // what the server chooses, too
+const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
+const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";
+const toBody = ({config, description, executor, on, repeat, output, group_wait}) => ({description, executor, config: filled(config), on, repeat, output: output || undefined, group_wait});
 const SHARED = "This is a secret. Put it into a file on each node, and write ${file:/etc/chronos/NAME}.";
 // Members of the config with a field of their own: label, help, whether it may be empty.
 const FIELDS = {
@@ -36,11 +43,27 @@ const FIELDS = {
 };
 
 function tells({on}) {
-  if (USUAL.every((event) => on.includes(event) || event === "approval")) return on.includes("approval") ? "everything" : "everything but approvals";
+  if (USUAL.every((event) => on.includes(event) || event === "approval")) return `all problems${on.includes("approval") ? ", approvals" : ""}${on.includes("unusual") ? ", unusual runs" : ""}`;
   return EVENTS.filter(([event]) => on.includes(event)).map(([, , noun]) => noun).join(", ");
 }
-const toRun = (run) => ({href: `#/runs/${run.id}`, text: "See the result"});
-const test = (name) => act("POST", `notifiers/${encodeURIComponent(name)}/test`, undefined, (run) => say(`Test message queued for ${name}, with its saved settings.`, toRun(run)));
+const TEST_POLL_MS = 500;
+const TEST_POLLS = 60;
+
+/** Sends a test message with the saved settings, and says how its first attempt ended. */
+export async function test(name) {
+  let run = await act("POST", `notifiers/${encodeURIComponent(name)}/test`);
+  if (!run) return;
+  const link = {href: `#/runs/${run.id}`, text: "See the result"};
+  const ended = () => run.attempts.find((attempt) => attempt.outcome);
+  say(`Sending a test message to ${name}.`);
+  for (let left = TEST_POLLS; left > 0 && !ended() && !run.completed_at; left--) {
+    await new Promise((resolve) => setTimeout(resolve, TEST_POLL_MS));
+    run = await call("GET", `executions/${run.id}`).catch(() => run);
+  }
+  const first = ended();
+  if (first?.outcome === "success") say(`Test message sent to ${name}${first.status_code ? `: the server answered ${first.status_code}` : ""}.`, link);
+  else say(`Test message not sent to ${name}${first ? `: ${first.error || cause(first)}` : " yet"}.`, link);
+}
 const Test = ({name, ...rest}) => h(Action, {needs: "editor", onClick: () => test(name), ...rest}, "Send a test message");
 
 export const Notifiers = () =>
@@ -84,6 +107,24 @@ function Type({draft, set, errorOf}) {
   );
 }
 
+/** Makes and tests a notifier without leaving the form of a job. `onMade` gets it. */
+export function NewNotifier({onMade, onClose}) {
+  const [draft, setDraft] = useState({...FRESH, group_wait: undefined, labels: labelLines(ownTags())});
+  const set = (values) => setDraft({...draft, ...values});
+  const save = async () => {
+    const made = await call("PUT", `notifiers/${encodeURIComponent(draft.name)}`, {...toBody(draft), tags: readLabels(draft.labels)}, {headers: {"If-None-Match": "*"}}).catch((error) => {
+      throw error.code === "VERSION_MISMATCH" ? refusal("/name", "a notifier has this name already") : error;
+    });
+    onMade(made);
+    test(made.name);
+  };
+  return h(Ask, {title: "New notifier", action: "Save and test", onConfirm: save, onClose},
+    h(Field, {label: "Notifier's name", required: true, value: draft.name, onChange: (event) => set({name: event.target.value})}),
+    h(Type, {draft, set, errorOf: () => undefined}),
+    h(Lines, {label: "Only for jobs with these tags, one a line", help: UNTAGGED, placeholder: "team=backend", value: draft.labels, onChange: (labels) => set({labels})}),
+  );
+}
+
 function Messages({name, now}) {
   const runs = useApi(`notifiers/${encodeURIComponent(name)}/executions?limit=10`, {topics: ["run"]}).data?.executions;
   if (!runs) return null; // it also serves jobs outside of the scope of the role
@@ -115,9 +156,9 @@ export const Notifier = ({name, now}) =>
       noun: "notifier",
       name,
       lead: name && h(State, {name, now}),
-      fresh: {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false},
-      unlabelled: "Empty: for all jobs. A job can also choose it itself, unless it is a team's.",
-      toBody: ({config, description, executor, on, repeat, output, group_wait}) => ({description, executor, config: filled(config), on, repeat, output: output || undefined, group_wait}),
+      fresh: FRESH,
+      unlabelled: UNTAGGED,
+      toBody,
       losing: ["Messages that are not sent yet are cancelled.", "While a job names it, it is not deleted."],
       actions: h(Test, {name}),
       children: ({draft, set, errorOf}) => {

@@ -50,7 +50,7 @@ export function Once({name, first = undefined, isPlain = false}) {
       h(Check, {text: "Even if the previous run is still running", checked: force, onChange: setForce}),
       h(Check, {text: "Start the jobs that depend on it, too", checked: dependents, onChange: setDependents}),
       problem && h("p", {className: "field problem", role: "alert"}, `Not started. ${explain(problem)}`),
-      h("div", {className: "actions"}, h(Action, {primary: true, type: "submit"}, "Run it now"), h("a", {className: "button", href: `#/jobs/${name}`}, "Leave without a run")),
+      h("div", {className: "actions"}, h(Action, {primary: true, type: "submit"}, "Run it now"), h("a", {className: "button", href: `#/jobs/${name}`}, "Cancel")),
     ),
   );
 }

@@ -2,9 +2,10 @@
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {isLost, may, useApi, useServer} from "../api.js";
 import {about, capital, clock, coming, count, day, healthMark, healthWords, isAway, kind, number, openRuns, placement, plain, result, when} from "../words.js";
+import {PROBLEMS} from "../job-list.js";
 import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
-import {countProblems, PROBLEMS} from "../parts/health.js";
+import {countProblems} from "../parts/health.js";
 import {Action, Button, disable, enable, JobLink, joined, Mark, runNow, Waiting} from "../parts/parts.js";
 import {PauseNotices, usePauses} from "../parts/pauses.js";
 import {reserve} from "./cluster.js";
@@ -74,6 +75,13 @@ function Details({item, now}) {
 
 const Since = ({time, now}) => time && h("p", {className: "more"}, `Since ${when(Date.parse(time), now)}`);
 
+/** When the newest run failed, and since when runs fail if that is earlier. */
+function Times({item: {health, execution: run, count: failures}, now}) {
+  if (health.state !== "failing" || !run?.completed_at) return h(Since, {time: health.since, now});
+  const since = failures > 1 && health.since ? `. Failing since ${when(Date.parse(health.since), now)}` : "";
+  return h("p", {className: "more"}, `Failed ${when(Date.parse(run.completed_at), now)}${since}`);
+}
+
 /** `blocked`: the jobs below it that did not run. */
 function Trouble({item, blocked, now}) {
   const {job_name: name, health} = item;
@@ -85,7 +93,7 @@ function Trouble({item, blocked, now}) {
       h("h3", null, h(Mark, {of: healthMark(health)}), h(JobLink, {name})),
       h("p", {className: "why"}, healthWords(health)),
       item.last_error && h("p", {className: "last"}, plain(item.last_error)),
-      h(Since, {time: health.since, now}),
+      h(Times, {item, now}),
       h(Details, {item, now}),
       state === "missed" && health.since && may("operator") && h("p", {className: "more"}, h("a", {href: `#/jobs/${name}/backfill?from=${health.since}`}, "Run the missed times")),
       blocked.length > 0 && h("p", {className: "blocked"}, h(Mark, {of: "miss"}), "It blocks ", joined(blocked.map((one) => h(JobLink, {name: one.job_name})))),

@@ -34,7 +34,7 @@ export const Pauses = ({now}) =>
 /** A coming time that may be left out. */
 function readComing(name, text, now) {
   const t = text.trim() && readTime(text, now, true);
-  if (t === null) throw refusal(`/${name}`, "write a time like 2:00, tomorrow 2:00 or 2026-12-31 02:00");
+  if (t === null) throw refusal(`/${name}`, "write a time like in 1 hour, 2:00, tomorrow 2:00 or 2026-12-31 02:00");
   return t ? new Date(t).toISOString() : undefined;
 }
 
@@ -65,10 +65,10 @@ export function NewPause({now}) {
       h(Lines, {label: "Only these jobs, one a line", value: draft.jobs, error: errorAt(problem, "jobs"), onChange: set("jobs")}),
       h(Lines, {label: "Only jobs with these tags, one a line", placeholder: "team=backend", value: draft.labels, error: errorAt(problem, "tags"), onChange: set("labels")}),
       h(Field, {label: `From, ${zoneName()}`, placeholder: "now", value: draft.from, error: errorAt(problem, "from"), onChange: typed("from")}),
-      h(Field, {label: `Until, ${zoneName()}`, placeholder: "somebody resumes", value: draft.until, error: errorAt(problem, "until"), onChange: typed("until")}),
+      h(Field, {label: `Until, ${zoneName()}`, placeholder: "somebody resumes", help: "Such as in 1 hour, 18:00 or tomorrow 6:00.", value: draft.until, error: errorAt(problem, "until"), onChange: typed("until")}),
       h(Field, {label: "Reason", value: draft.reason, error: errorAt(problem, "reason"), onChange: typed("reason")}),
       problem && h("p", {className: "field problem", role: "alert"}, `Nothing is paused. ${explain(problem)}`),
-      h("div", {className: "actions"}, h(Action, {primary: true, type: "submit"}, isForAll ? "Pause all jobs" : "Pause these jobs"), h("a", {className: "button", href: "#/settings/pauses"}, "Leave without a pause")),
+      h("div", {className: "actions"}, h(Action, {primary: true, type: "submit"}, isForAll ? "Pause all jobs" : "Pause these jobs"), h("a", {className: "button", href: "#/settings/pauses"}, "Cancel")),
     ),
   );
 }

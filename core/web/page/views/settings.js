@@ -1,6 +1,6 @@
 // What jobs share, and who may do what.
 import {Fragment, h} from "../h.js";
-import {may} from "../api.js";
+import {manages, may} from "../api.js";
 
 const PLACES = [
   ["notifiers", "Notifiers", "Messages when a job fails, recovers or is missed"],
@@ -14,12 +14,14 @@ const PLACES = [
   ["audit", "Audit log", "Who changed what, and when", "administrator"],
 ];
 
+const mayAdd = (path) => ({pauses: may("operator"), tokens: true, teams: may("administrator"), sessions: false, audit: false})[path] ?? manages();
+
 export const Settings = () =>
   h(Fragment, null,
     h("h1", null, "Settings"),
     h("ul", {className: "index"},
       PLACES.filter(([, , , role = "viewer"]) => may(role)).map(([path, name, text]) =>
-        h("li", {key: path}, h("a", {href: `#/settings/${path}`}, name), h("span", {className: "quiet"}, text)),
+        h("li", {key: path}, h("a", {href: `#/settings/${path}`}, name), h("span", {className: "quiet"}, text), mayAdd(path) && h("a", {className: "add", href: `#/new/${path.slice(0, -1)}`}, `New ${path.slice(0, -1)}`)),
       ),
     ),
     h("p", {className: "quiet"}, "Backups and nodes are in the ", h("a", {href: "#/cluster"}, "cluster"), ". All else is in the configuration of each node."),

@@ -70,6 +70,7 @@ function Made({made}) {
     h("h1", null, `The token ${made.name}`),
     h("p", {className: "lead", role: "status"}, "Copy it now: it is shown only once."),
     h("pre", {className: "code form", ref: secret}, made.token),
+    h("p", {className: "quiet hint"}, "It signs in at ", h("code", null, new URL(".", document.baseURI).href), ", and works for ", h("code", null, "chronosctl"), " and the API."),
     h("div", {className: "actions"}, h(Button, {primary: true, onClick: () => copy(secret.current)}, "Copy"), h("a", {className: "button", href: "#/settings/tokens"}, "All tokens")),
   );
 }
@@ -105,7 +106,7 @@ export function NewToken() {
       problem && h("p", {className: "field problem", role: "alert"}, `Not made. ${explain(problem)}`),
       h("div", {className: "actions"},
         h(Action, {needs: "administrator", primary: true, type: "submit"}, "Make the token"),
-        h("a", {className: "button", href: "#/settings/tokens"}, "Leave without one"),
+        h("a", {className: "button", href: "#/settings/tokens"}, "Cancel"),
       ),
     ),
   );

@@ -1,0 +1,109 @@
+// The list of jobs: its address, its request, its order and its groups. Pure functions: tests call them without a browser.
+
+export const ROWS = 200; // at first, and with each "Show more"
+export const MOST = 1000; // rows that the API gives at once
+export const ALL = {q: "", state: "all", last_status: "", tag: ""};
+export const BY_HEALTH = "health"; // as a group; the others are "tag.KEY"
+
+/** States that need attention, the worst first. */
+export const PROBLEMS = ["failing", "held", "blocked", "missed", "silent", "slow"];
+const STATES = [...PROBLEMS, "ok", "paused", "disabled"];
+
+const time = (text) => (text ? Date.parse(text) : Infinity);
+
+/** What each order compares; the smallest comes first. The server has an index for the first three. */
+const KEYS = {
+  name: () => 0,
+  next_run: (job) => time(job.next_run),
+  last_run: (job) => (job.last_run ? -time(job.last_run) : Infinity),
+  health: (job) => STATES.indexOf(job.health.state),
+  duration: (job) => -(job.typical_ms ?? -1),
+};
+const INDEXED = ["name", "next_run", "last_run"];
+
+export const readTag = (tag) => [tag.slice(0, tag.indexOf("=")), tag.slice(tag.indexOf("=") + 1)];
+
+/** Whether more than the state selects jobs. */
+export const isNarrowed = (view) => Boolean(view.q || view.last_status || view.tag);
+
+/** @param {URLSearchParams} query */
+export function readView(query) {
+  const [key, value] = [...query].find(([name]) => name.startsWith("tag.")) || [];
+  const given = Object.fromEntries(["q", "state", "last_status", "group"].map((name) => [name, query.get(name) || ALL[name] || ""]));
+  const rows = Math.min(MOST, Math.max(0, Number.parseInt(query.get("rows"), 10) || 0) || ROWS);
+  return {...ALL, group: "", ...given, tag: key ? `${key.slice(4)}=${value}` : "", sort: Object.keys(KEYS).includes(query.get("sort")) ? query.get("sort") : "", rows};
+}
+
+const text = (values) => new URLSearchParams(Object.entries(values).filter(([, value]) => value)).toString();
+
+function narrowing({q, last_status: status, tag}) {
+  const [key, value] = readTag(tag);
+  return [text({q, last_status: status}), tag && new URLSearchParams({[`tag.${key}`]: value}).toString()];
+}
+const join = (...parts) => parts.filter(Boolean).join("&");
+
+/** The parameters of the page's address. */
+export const address = (view) => join(...narrowing(view), text({state: view.state !== "all" && view.state, sort: view.sort, group: view.group, rows: view.rows !== ROWS && view.rows}));
+
+/** The request for what `countStates` takes. */
+export const countRequest = (view) => join(`jobs?fields=health,running&limit=${MOST}`, ...narrowing(view));
+
+export function countStates(jobs) {
+  const having = (...states) => jobs.filter((job) => states.includes(job.health.state)).length;
+  return {all: jobs.length, attention: having(...PROBLEMS), running: jobs.filter((job) => job.running > 0).length, paused: having("paused"), disabled: having("disabled")};
+}
+
+/**
+ * The request for the rows. `isOrdered`: the server gives them in the order of the view, so that the first ones are the right ones.
+ * Otherwise the page asks for as many as it can, and orders them itself.
+ * `areMany`: more jobs match than one answer has. For fewer, the order by name is better: only it has an index for filters.
+ */
+export function request(view, areMany) {
+  const {state, sort, group} = view;
+  const hasOwnOrder = state === "attention" || state === "running";
+  const isOrdered = !sort || (INDEXED.includes(sort) && !hasOwnOrder && (areMany || !isNarrowed(view)));
+  const limit = isOrdered && !group ? view.rows : MOST;
+  const which = hasOwnOrder ? {state} : {health: state !== "all" && state}; // the API's state=paused means disabled jobs
+  return {isOrdered, limit, path: join(`jobs?overview=true&limit=${limit}`, ...narrowing(view), text({...which, sort: isOrdered && sort}))};
+}
+
+const compare = (a, b) => (a < b ? -1 : Number(a > b));
+
+/** Equal jobs are in the order of their names. Without `sort`, the order stays. */
+export const sorted = (jobs, sort) => (sort ? [...jobs].sort((a, b) => compare(KEYS[sort](a), KEYS[sort](b)) || compare(a.name, b.name)) : jobs);
+
+/** @returns {{name: string, jobs: any[]}[]} jobs without the tag come last; without `group`, one that has no name */
+export function grouped(jobs, group) {
+  if (!group) return [{name: "", jobs}];
+  const key = group.slice(4);
+  const groups = new Map();
+  for (const job of jobs) {
+    const value = group === BY_HEALTH ? job.health.state : new Map(Object.entries(job.tags)).get(key);
+    if (!groups.has(value)) groups.set(value, []);
+    groups.get(value).push(job);
+  }
+  const values = group === BY_HEALTH ? STATES.filter((state) => groups.has(state)) : [...groups.keys()].sort(); // puts undefined last
+  return values.map((value) => ({name: group === BY_HEALTH ? value : value === undefined ? `without ${key}` : `${key}=${value}`, jobs: groups.get(value)}));
+}
+
+/** The names of the jobs that run after a job, from the steps of its pipeline; null for one outside of the caller's scope. */
+export function childrenOf(steps, id) {
+  const at = steps.findIndex((step) => step.job_id === id);
+  return steps.filter((step) => step.parents?.includes(at)).map((step) => step.job_name);
+}
+
+/**
+ * A job can be deleted only after those that depend on it.
+ * @param {any[]} jobs @param {Map<string, (string | null)[]>} children by name
+ * @returns {{waves: any[][], kept: any[]}} `waves`: what can be deleted, in this order
+ */
+export function deletion(jobs, children) {
+  const waves = [];
+  const gone = new Set();
+  for (let kept = jobs; ; kept = kept.filter((job) => !gone.has(job.name))) {
+    const wave = kept.filter((job) => (children.get(job.name) || []).every((name) => gone.has(name)));
+    if (wave.length === 0) return {waves, kept};
+    wave.forEach((job) => gone.add(job.name));
+    waves.push(wave);
+  }
+}
