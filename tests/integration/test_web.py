@@ -96,11 +96,13 @@ class Page(PageCase):
             page.keys("/")
             page.sees("60 jobs")
             wait_for(lambda: page.focused() == "INPUT", "the focus on the search")
-            page.rows(50)
-            page.press("Show 50 more")
+            page.rows(60)
+            self.show(node, "jobs?rows=50").rows(50)
+            page.press("Show more")
             page.sees("job-59")
             page.write("Find by name or description", "job-1")
             page.rows(10)
+            page.sees(r"(?s)10 of 60 jobs.*All\s+10\s")
             page.choose("Tag", "team=a")
             page.rows(5)
             page.press("Choose job-11", "input")
@@ -146,7 +148,7 @@ class Page(PageCase):
         with Node() as node:
             for i in range(53):
                 node.create(name=f"job-{i:02}", schedule="@manually", command="true", enabled=i != 1, **({"depends_on": ["job-51"]} if i == 52 else {}))
-            page = self.show(node, "jobs")
+            page = self.show(node, "jobs?rows=50")
             page.press("Choose all that are shown", "input")
             page.sees("(?s)50 chosen.*More jobs match than these 50")
             page.press("Show and choose them, too")
@@ -168,9 +170,14 @@ class Page(PageCase):
             page.press("Choose job-50", "input")
             page.press("Choose job-51", "input")
             page.press("Delete")
+            page.sees("job-51 cannot be deleted. First delete or edit what runs after it: job-52")
+            page.press("Delete 1 job")
+            page.rows(2)
+            page.press("Choose all that are shown", "input")
+            page.press("Delete")
             page.press("Delete 2 jobs")
-            page.sees("1 of 2 jobs is deleted. Not job-51.*job-52")
-            self.assertEqual(len(node.get("/api/v1/jobs").json["jobs"]), 52)
+            page.sees("2 jobs are deleted")
+            self.assertEqual(len(node.get("/api/v1/jobs").json["jobs"]), 50)
 
     def test_job(self):
         with Node() as node:
@@ -190,10 +197,11 @@ class Page(PageCase):
             page.sees("gets all settings that it had")
             page.press("Restore it")
             page.sees("report is as it was in version 1")
+            page.sees("version 3: back to version 1")
             self.assertEqual(node.get("/api/v1/jobs/report").json["config"]["command"], "exit 1")
             page.press("Delete")
             page.sees("The job and its versions cannot be brought back")
-            self.assertEqual(page.focused(), "Keep it as it is")
+            self.assertEqual(page.focused(), "Go back")
             page.keys("Escape")
             page.press("Delete")
             page.press("Delete report")
@@ -325,14 +333,14 @@ class Page(PageCase):
             page.sees("report is saved")
             page.sees(r"After its last run\s+It is deleted if that run succeeded")
             job = node.get("/api/v1/jobs/report").json
-            self.assertEqual({name: job[name] for name in ("tags", "placement", "exclude", "locks", "depends_on", "warn_after")},
-                             {"tags": {"team": "backend"}, "placement": {"tags": {"zone": "b"}, "all": True}, "exclude": ["holidays"], "locks": ["db"],
+            self.assertEqual({name: job[name] for name in ("schedule", "tags", "placement", "exclude", "locks", "depends_on", "warn_after")},
+                             {"schedule": "@manually", "tags": {"team": "backend"}, "placement": {"tags": {"zone": "b"}, "all": True}, "exclude": ["holidays"], "locks": ["db"],
                               "depends_on": [{"job": "import", "on": "any"}], "warn_after": "10m"})
 
     def test_pings(self):
         with Node() as node:
             def ping():
-                url = page.script("return document.querySelector('dd code').innerText")
+                url = page.script("return document.querySelector('pre.code').innerText")
                 self.assertRegex(url, rf"^http://127.0.0.1:{node.port}/ping/\w+$")
                 self.assertEqual(node.get(urlsplit(url).path).status, 200)
                 return urlsplit(url).path
@@ -344,6 +352,9 @@ class Page(PageCase):
             page.sees("A ping is due 1h after the last one")
             page.press("Save")
             page.sees(r"(?s)Expects a ping 1h after the last one.*A ping may be late by\s+10m")
+            page.press("After a command")
+            page.sees(rf"&& curl .* http://127.0.0.1:{node.port}/ping/")
+            page.press("URL")
             old = ping()
             page.press("Renew")
             page.press("Renew it")

@@ -29,7 +29,7 @@ class Settings(PageCase):
             page.write("Only for jobs with these tags", "team=backend")
             page.press("Save")
             page.sees("ops is saved")
-            page.sees("failures, recoveries, long runs, silence, held jobs")
+            page.sees("failures, recoveries, long runs, silence, held jobs, deadlines at risk")
             stored = node.get("/api/v1/notifiers/ops").json
             self.assertEqual((stored["tags"], stored["on"]), ({"team": "backend"}, ["failed", "recovered", "running_too_long", "silent", "held", "approval"]))
             page.press("Send a test message to ops")

@@ -7,7 +7,7 @@ const at = (text) => Date.parse(text);
 chooseZone("UTC");
 
 test("durations have two units at most", () => {
-  const table = {50: "under 0.1 s", 1500: "1.5 s", 41000: "41 s", 60000: "1 min", 97000: "1 min 37 s", 720000: "12 min", 14520000: "4 h 2 min", 259200000: "3 days"};
+  const table = {50: "50 ms", 1500: "1.5 s", 41000: "41 s", 60000: "1 min", 97000: "1 min 37 s", 720000: "12 min", 14520000: "4 h 2 min", 259200000: "3 days"};
   for (const [ms, text] of Object.entries(table)) assert.equal(duration(Number(ms)), text);
 });
 
@@ -20,6 +20,9 @@ test("times name the day", () => {
   for (const zone of ["UTC", "Asia/Toky"]) assert.equal(elsewhere(NOW, zone), "");
   assert.equal(distance(NOW + 48 * 60000, NOW), "in 48 min");
   assert.equal(distance(NOW - 3600000, NOW), "1 h ago");
+  assert.equal(distance(NOW - 40 * 3600000, NOW), "40 h ago");
+  assert.equal(distance(at("2026-12-21T23:00Z"), NOW), "3 days ago");
+  assert.equal(distance(at("2026-12-26T23:59Z"), NOW), "in 2 days");
 });
 
 test("times are read as people write them", () => {
@@ -27,7 +30,9 @@ test("times are read as people write them", () => {
   for (const [text, time] of Object.entries(table)) assert.equal(readTime(text, NOW), at(time), text);
   const coming = {"9:00": "2026-12-25T09:00Z", "11:00": "2026-12-24T11:00Z", "tomorrow 2:05": "2026-12-25T02:05Z", "today 2:00": "2026-12-24T02:00Z"};
   for (const [text, time] of Object.entries(coming)) assert.equal(readTime(text, NOW, true), at(time), text);
-  for (const text of ["", "soon", "25:00", "2:60", "02:00 AM", "2026-02-31 10:00"]) assert.equal(readTime(text, NOW), null, text);
+  for (const [text, minutes] of Object.entries({"in 1 hour": 60, "in an hour": 60, "90 min": 90, "2h": 120, "1 day ago": -1440})) assert.equal(readTime(text, NOW, true), NOW + minutes * 60000, text);
+  assert.equal(readTime("2h", NOW), NOW - 7200000);
+  for (const text of ["", "soon", "in 2h ago", "am", "25:00", "2:60", "02:00 AM", "2026-02-31 10:00"]) assert.equal(readTime(text, NOW), null, text);
 });
 
 test("runs in words", () => {

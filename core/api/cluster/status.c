@@ -145,6 +145,13 @@ void cluster_event_write(struct api *api, const struct scope *scope, struct buff
     json_object_end(&w);
 }
 
+static bool has_backup_job(struct state_view *view)
+{
+    struct id id;
+    struct error ignored; /* the next read of the state reports it */
+    return state_find_job(view, BACKUP_JOB, strlen(BACKUP_JOB), &id, &ignored) == STATUS_OK;
+}
+
 static void handle_cluster_status(void *arg, const struct http_request *request, const struct route_match *match)
 {
     static const char *const known[] = {NULL};
@@ -181,6 +188,7 @@ static void handle_cluster_status(void *arg, const struct http_request *request,
     json_member_int(&w, "applied_index", (int64_t)status.applied_index);
     json_member_int(&w, "leader_contact_ms", status.leader_contact_ms);
     write_pauses(&w, pauses, pause_count);
+    json_member_bool(&w, "has_backup_job", has_backup_job(&view));
     write_warnings(api, &w, &status, pauses, pause_count);
     hosts_append_counts(api, &api->caller.scope, &body);
     copies_append_counts(api, &api->caller.scope, &body);

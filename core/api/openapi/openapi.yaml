@@ -1168,6 +1168,7 @@ types:
     applied_index: integer
     leader_contact_ms: integer
     pauses: list 0..10 of PauseInForce - active pauses; for a scoped token the node checks at most 500 job names in pauses of other scopes
+    has_backup_job?: boolean - backup.schedule has made the job chronos:backup
     hosts?: HostCounts - absent without hosts
     copies?: CopyCounts
     warnings: list of text - for people

@@ -27,7 +27,7 @@ const OVERLAP = [
 ];
 const WORK = {kubernetes: "A pod in Kubernetes", shell: "A command", http: "A web request", smtp: "An e-mail"};
 const PING = ""; // in place of an executor
-const MASK = "***";
+const MASK = "********";
 const PRESET = "0 4 * * *";
 const RETRY = {max_attempts: 1, initial_interval: "30s"};
 
