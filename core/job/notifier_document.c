@@ -49,14 +49,15 @@ static bool is_for_pagerduty(const cJSON *config)
 }
 
 /* The bit of `deleted` says that the list was made at level 3: see notifier_events. By default PagerDuty gets no
- * `approval`, because nothing would resolve that incident. */
+ * `approval` and no deadlines, because nothing would resolve such an incident. */
 static int64_t read_events(const struct fields *fields, uint32_t level)
 {
     const bool pages = is_for_pagerduty(field_get(fields, "config")) || is_for_pagerduty(field_get(fields, "webhook"));
     const cJSON *list = field_get(fields, "on"), *event;
-    const int64_t blocked = INT64_C(1) << EVENT_BLOCKED, approval = INT64_C(1) << EVENT_APPROVAL,
-                  of_level_3 = blocked | approval | INT64_C(1) << EVENT_HELD;
-    const int64_t left_out = level < LEVEL_ROUNDS ? of_level_3 : blocked | (pages ? approval : 0);
+    const int64_t of_level_3 = event_bits(NULL) >> EVENT_HELD << EVENT_HELD;
+    const int64_t on_request = 1 << EVENT_BLOCKED | 1 << EVENT_UNUSUAL;
+    const int64_t unresolved = 1 << EVENT_APPROVAL | 1 << EVENT_DEADLINE_AT_RISK | 1 << EVENT_DEADLINE_MISSED;
+    const int64_t left_out = level < LEVEL_ROUNDS ? of_level_3 : on_request | (pages ? unresolved : 0);
     int64_t tells = list == NULL ? event_bits(NULL) & ~left_out : 0;
     cJSON_ArrayForEach(event, list) {
         int64_t bit = cJSON_IsString(event) ? event_bits(event->valuestring) : 0;
@@ -64,14 +65,12 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
     }
     if (tells > 0 && (tells & of_level_3) != 0 && level < LEVEL_ROUNDS)
         field_refuse(fields, "on", "\"%s\" " JOB_NEEDS_LEVEL_3,
-                     (tells & blocked) != 0    ? "blocked"
-                     : (tells & approval) != 0 ? "approval"
-                                               : "held");
+                     job_event_name((enum job_event)__builtin_ctzll((uint64_t)(tells & of_level_3))));
     if (tells > 0 && (list == NULL || cJSON_IsArray(list)))
         return tells | (level >= LEVEL_ROUNDS ? INT64_C(1) << EVENT_DELETED : 0);
     field_refuse(fields, "on",
                  "must be a list of \"failed\", \"missed\", \"recovered\", \"running_too_long\", \"silent\", \"held\", "
-                 "\"blocked\" and \"approval\"");
+                 "\"blocked\", \"approval\", \"unusual\", \"deadline_at_risk\" and \"deadline_missed\"");
     return 0;
 }
 

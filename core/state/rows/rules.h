@@ -263,12 +263,20 @@ must_use enum status link_row_decode(struct bytes row, struct link_row *ret, str
     X(BLOCKED, "blocked")                                                                                              \
     X(HOSTS_LOST, "hosts_lost") /* this one and the next are about no job: `serial` is 0, `error` has the text */      \
     X(HOSTS_BACK, "hosts_back")                                                                                        \
-    X(APPROVAL, "approval") /* a run waits for a person; it opens no alert */
+    X(APPROVAL, "approval") /* a run waits for a person; this one and those below open no alert */                     \
+    X(UNUSUAL, "unusual")   /* this one and the next two: `error` has the sentence */                                  \
+    X(DEADLINE_AT_RISK, "deadline_at_risk")                                                                            \
+    X(DEADLINE_MISSED, "deadline_missed")
 #define X(symbol, text) EVENT_##symbol,
 enum job_event { EVENT_TABLE(X) EVENT_COUNT };
 #undef X
 const char *job_event_name(enum job_event kind);
 bool job_event_is_message(enum job_event kind); /* notifiers send it */
+/* It is about one run or round: it opens no alert, and no notifier owes it later. */
+static inline bool job_event_is_note(enum job_event kind)
+{
+    return kind >= EVENT_APPROVAL;
+}
 struct event_key {
     uint8_t bytes[12];
 };
