@@ -20,6 +20,7 @@
 
 struct dispatcher;
 struct job;
+struct output_watch;
 
 /* The loop's view of the attempt; attempt_move knows the possible changes. */
 enum attempt_phase {
@@ -111,8 +112,10 @@ struct attempt {
     struct chronos_result result; /* its `message` is the next field */
     char message[ERROR_TEXT_SIZE];
     char cause[CHRONOS_CAUSE_MAX + 1];
-    struct buffer outputs;   /* of a success: a list of values */
-    struct capture *capture; /* NULL: no output yet */
+    struct buffer outputs;      /* of a success: a list of values */
+    struct capture *capture;    /* NULL: no output yet */
+    struct output_watch *watch; /* NULL: likewise, or the job expects nothing of its output */
+    bool has_dropped_output;    /* for lack of memory */
 };
 
 struct attempts {

@@ -1,5 +1,5 @@
-/* The parameters and outputs of one attempt. A node collects them from the state (run/values.h); the attempt and the
- * assignment of a host carry them encoded. A job that uses none has no bytes. Pure; any thread. */
+/* The parameters, outputs and expectations of one attempt. A node collects them from the state (run/values.h); the
+ * attempt and the assignment of a host carry them encoded. A job that uses none has no bytes. Pure; any thread. */
 #ifndef CHRONOS_EXECUTE_RUN_VALUES_H
 #define CHRONOS_EXECUTE_RUN_VALUES_H
 
@@ -18,6 +18,7 @@ struct run_values {
     struct bytes skip_exit_codes; /* a byte for each */
     bool are_references_live;
     uint64_t params_digest; /* of a backfill, for the idempotency key; 0: none */
+    struct bytes expect;    /* rules (expectation.h) */
 };
 
 void run_values_encode(const struct run_values *values, struct buffer *out); /* check out->failed */

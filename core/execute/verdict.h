@@ -8,7 +8,8 @@
 enum { WRITE_OFF_MS = 5000 }; /* time after the grace period in which an executor must end a cancelled run */
 #define VERDICT_NOT_ENDED "the executor did not end the run in time"
 
-/* From the executor's result, and from what the executor was asked to do. */
+/* From the executor's result, from what the executor was asked to do, and from the job's `expect`. Also sets the
+ * members of feature level 3. */
 void verdict_of_result(struct attempt *attempt, const struct attempt_times *times);
 /* After attempts_write_off. */
 void verdict_without_result(struct attempt *attempt, const struct attempt_times *times, uint64_t now_ns,

@@ -75,6 +75,7 @@ enum job_name_list {
     JOB_NAMES_ROLLOUT,
     JOB_NAMES_APPROVAL,
     JOB_NAMES_CALLS,
+    JOB_NAMES_EXPECT,
     JOB_NAMES_COUNT
 };
 /* A static NULL-terminated list. */

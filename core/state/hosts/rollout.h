@@ -24,6 +24,15 @@ enum host_phase {
     HOST_AWAITED, /* the agent decides it, and has not reported it */
 };
 
+/* As in struct attempt_record; zeroed until a report ends the attempt. */
+struct reported_facts {
+    bool has_output_bytes, is_output_lost;
+    int64_t output_bytes;
+    struct run_usage usage;
+    char cause[RUN_CAUSE_MAX + 1];
+};
+struct reported_facts reported_facts_of(const struct attempt_record *record);
+
 /* Table `host_runs`, key = execution id, serial of the host. It describes the newest attempt. */
 struct host_run {
     struct id execution;
@@ -40,6 +49,7 @@ struct host_run {
     int64_t duration_ms;            /* -1: unknown */
     int32_t exit_code, status_code; /* as in struct attempt_record */
     char error[ERROR_TEXT_SIZE];
+    struct reported_facts facts;
     uint32_t group;            /* number of its output group; 0: none */
     char node[NODE_TEXT_SIZE]; /* that stores or streams the output; "": the state has all there is */
     /* Of an attempt without a result: */
