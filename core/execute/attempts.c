@@ -9,6 +9,7 @@
 #include <chronos/host.h>
 
 #include "base/limits.h"
+#include "execute/expectation.h"
 #include "execute/progress.h"
 #include "execute/run_values.h"
 #include "state/calls/calls.h"
@@ -50,6 +51,7 @@ static void free_attempt(struct attempt *attempt)
 {
     capture_unref(attempt->capture);
     masker_unref(attempt->masker);
+    output_watch_unref(attempt->watch);
     free(attempt->overrides);
     cJSON_Delete(attempt->command);
     buffer_deinit(&attempt->variables);
@@ -486,6 +488,7 @@ struct outlet {
     struct masker *masker;
     struct capture *capture;
     enum run_trigger trigger;
+    struct output_watch *watch;
     bool has_values;
     bool is_whole; /* the output has ended by itself, so its end is no beginning of a secret */
 };
@@ -496,6 +499,7 @@ static struct outlet outlet_of(const struct attempt *attempt)
     return (struct outlet){.masker = attempt->called ? masker_ref(attempt->masker) : NULL,
                            .capture = attempt->capture != NULL ? capture_ref(attempt->capture) : NULL,
                            .trigger = attempt->trigger,
+                           .watch = output_watch_ref(attempt->watch),
                            .has_values = attempt->called && attempt->values.size > 0};
 }
 
@@ -514,6 +518,7 @@ static void outlet_deinit(struct outlet *outlet)
 {
     masker_unref(outlet->masker);
     capture_unref(outlet->capture);
+    output_watch_unref(outlet->watch);
 }
 
 /* `data` NULL ends the stream. */
@@ -525,17 +530,22 @@ static void mask_stream(const struct outlet *outlet, int32_t index, const struct
         masker_end(outlet->masker, (uint32_t)index, !outlet->is_whole, out);
 }
 
+static enum status outlet_keep(const struct outlet *outlet, int64_t at_ms, int32_t stream, struct bytes masked)
+{
+    output_watch_write(outlet->watch, stream, masked);
+    return capture_append(outlet->capture, at_ms, stream, masked.data, masked.size);
+}
+
 /* Errors are those of capture_append, and NO_MEMORY. */
 static enum status outlet_write(const struct outlet *outlet, int64_t at_ms, int32_t stream, const struct bytes *data)
 {
     struct buffer masked;
     if (outlet->masker == NULL)
-        return data != NULL ? capture_append(outlet->capture, at_ms, stream, data->data, data->size) : STATUS_OK;
+        return data != NULL ? outlet_keep(outlet, at_ms, stream, *data) : STATUS_OK;
     buffer_init(&masked, SIZE_MAX / 2); /* the size of the data limits it */
     mask_stream(outlet, stream - 1, data, &masked);
-    enum status status = masked.failed == STATUS_OK
-                             ? capture_append(outlet->capture, at_ms, stream, masked.data, masked.size)
-                             : STATUS_NO_MEMORY;
+    enum status status =
+        masked.failed == STATUS_OK ? outlet_keep(outlet, at_ms, stream, buffer_bytes(&masked)) : STATUS_NO_MEMORY;
     if (status == STATUS_TOO_LARGE)
         masker_note_limit(outlet->masker);
     buffer_deinit(&masked);
@@ -558,6 +568,7 @@ struct capture *attempts_close_capture(struct attempts *attempts, const struct a
     unlock(attempts);
     close_outlet(attempts, &outlet);
     masker_unref(outlet.masker);
+    output_watch_unref(outlet.watch);
     return outlet.capture;
 }
 
@@ -626,19 +637,37 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
     return code;
 }
 
+/* Call it with the lock held. False: out of memory. */
+static bool begin_output(const struct attempts *attempts, struct attempt *attempt)
+{
+    struct error err;
+    return (attempt->watch != NULL ||
+            output_watch_new(run_values_of(buffer_bytes(&attempt->values)).expect, &attempt->watch)) &&
+           capture_new(attempts->budget, attempts->captured_max, attempts->tail_bytes, &attempt->capture, &err) ==
+               STATUS_OK;
+}
+
+static int32_t note_dropped(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token)
+{
+    lock(attempts);
+    struct attempt *attempt = at(attempts, token);
+    if (is_active(attempt, dispatcher))
+        attempt->has_dropped_output = true;
+    unlock(attempts);
+    return CHRONOS_NOMEM;
+}
+
 /* The outlet of an attempt that accepts output, with a capture. Other codes than OK: none. */
 static int32_t open_outlet(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
                            struct outlet *ret)
 {
-    struct error err;
     int32_t code = CHRONOS_OK;
     lock(attempts);
     struct attempt *attempt = at(attempts, token);
     if (attempt == NULL || attempt->dispatcher != dispatcher || !attempt->called || attempt->completed ||
         attempt->written_off)
         code = CHRONOS_NOTFOUND;
-    else if (attempt->capture == NULL && capture_new(attempts->budget, attempts->captured_max, attempts->tail_bytes,
-                                                     &attempt->capture, &err) != STATUS_OK)
+    else if (attempt->capture == NULL && !begin_output(attempts, attempt))
         code = CHRONOS_NOMEM;
     else
         *ret = outlet_of(attempt);
@@ -735,7 +764,7 @@ int32_t attempts_output(struct attempts *attempts, const struct dispatcher *disp
     struct outlet outlet = {.capture = NULL};
     int32_t code = open_outlet(attempts, dispatcher, token, &outlet);
     if (code != CHRONOS_OK)
-        return code;
+        return code == CHRONOS_NOMEM ? note_dropped(attempts, dispatcher, token) : code;
     enum status status = outlet_write(&outlet, at_ms, stream, &(struct bytes){data, (size_t)size});
     outlet_deinit(&outlet);
     switch (status) {
@@ -744,7 +773,7 @@ int32_t attempts_output(struct attempts *attempts, const struct dispatcher *disp
     case STATUS_TOO_LARGE:
         return CHRONOS_TOOBIG;
     case STATUS_NO_MEMORY:
-        return CHRONOS_NOMEM;
+        return note_dropped(attempts, dispatcher, token);
     default: /* closed in between */
         return CHRONOS_NOTFOUND;
     }

@@ -12,6 +12,7 @@ void job_unref(struct job *job)
     buffer_deinit(&job->variables);
     buffer_deinit(&job->outputs);
     buffer_deinit(&job->skip_exit_codes);
+    buffer_deinit(&job->expect);
     params_free(job->params);
     free(job);
 }

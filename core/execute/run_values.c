@@ -9,6 +9,7 @@
 
 #include "base/codec.h"
 #include "base/limits.h"
+#include "execute/expectation.h"
 #include "state/rows/values.h"
 
 static_assert(CHRONOS_OUTPUTS_MAX == RUN_OUTPUTS_BYTES_MAX, "plugins know the limit");
@@ -22,8 +23,10 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
     put_blob(out, values->declared.data, values->declared.size);
     put_blob(out, values->skip_exit_codes.data, values->skip_exit_codes.size);
     put_u8(out, values->are_references_live);
-    if (values->params_digest != 0)
+    if (values->params_digest != 0 || values->expect.size > 0)
         put_u64(out, values->params_digest);
+    if (values->expect.size > 0)
+        put_blob(out, values->expect.data, values->expect.size);
 }
 
 static bool decode(struct bytes encoded, struct run_values *ret)
@@ -38,6 +41,8 @@ static bool decode(struct bytes encoded, struct run_values *ret)
     ret->skip_exit_codes = take_blob(&r);
     ret->are_references_live = take_u8(&r) != 0;
     ret->params_digest = reader_done(&r) ? 0 : take_u64(&r);
+    if (!reader_done(&r))
+        ret->expect = take_blob(&r);
     return !r.failed;
 }
 
@@ -45,7 +50,7 @@ bool run_values_are_valid(struct bytes encoded)
 {
     struct run_values v;
     return encoded.size <= RUN_VALUES_MAX && decode(encoded, &v) && values_are_valid(v.params) &&
-           values_are_valid(v.used) && values_are_valid(v.declared);
+           values_are_valid(v.used) && values_are_valid(v.declared) && expectation_is_valid(v.expect);
 }
 
 struct run_values run_values_of(struct bytes encoded)

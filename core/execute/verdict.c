@@ -5,6 +5,7 @@
 
 #include "base/logging.h"
 #include "execute/dispatcher.h"
+#include "execute/expectation.h"
 #include "execute/progress.h"
 #include "execute/run_values.h"
 
@@ -108,6 +109,29 @@ static int64_t duration_ms(uint64_t from_ns, uint64_t to_ns)
     return to_ns > from_ns ? (int64_t)((to_ns - from_ns) / NS_PER_MS) : 0;
 }
 
+static void check_expectations(struct attempt *attempt)
+{
+    struct run_report *report = &attempt->report;
+    if (attempt->values.size == 0 || report->outcome != RUN_SUCCESS || report->reason == REASON_SKIPS_REST)
+        return;
+    const struct attempt_facts facts = {
+        .duration_ms = report->duration_ms + (attempt->detaching != NULL ? attempt->detaching->before_ms : 0),
+        .watch = attempt->watch,
+        .is_output_lost = report->is_output_lost || attempt->has_dropped_output || attempt->is_found};
+    if (!expectation_is_broken(run_values_of(buffer_bytes(&attempt->values)).expect, &facts, attempt->message))
+        return;
+    report->outcome = RUN_FAILED;
+    report->outputs = (struct bytes){NULL, 0};
+    memcpy(attempt->cause, EXPECTATION_CAUSE, sizeof EXPECTATION_CAUSE);
+}
+
+static struct run_usage usage_of(const struct chronos_result *result)
+{
+    return (struct run_usage){
+        .cpu_ms = (int64_t)(result->cpu_ns / NS_PER_MS + (result->cpu_ns % NS_PER_MS != 0)),
+        .peak_memory_bytes = result->peak_memory_bytes <= INT64_MAX ? (int64_t)result->peak_memory_bytes : 0};
+}
+
 void verdict_of_result(struct attempt *attempt, const struct attempt_times *times)
 {
     const struct chronos_result *result = &attempt->result;
@@ -118,7 +142,11 @@ void verdict_of_result(struct attempt *attempt, const struct attempt_times *time
     attempt->report.exit_code = result->exit_code;
     attempt->report.term_signal = result->term_signal;
     attempt->report.status_code = result->status_code;
+    attempt->report.is_output_lost = (result->flags & CHRONOS_RESULT_OUTPUT_LOST) != 0;
+    attempt->report.usage = usage_of(result);
     judge(attempt);
+    check_expectations(attempt);
+    attempt->report.cause = (struct bytes){attempt->cause, strlen(attempt->cause)};
 }
 
 void verdict_without_result(struct attempt *attempt, const struct attempt_times *times, uint64_t now_ns,

@@ -159,7 +159,7 @@ static bool keep_report(const struct hub *hub, struct held *held, const struct r
         tail = tail < max / 2 ? tail : max / 2;
         head = head < max - tail ? head : max - tail;
     }
-    char *at = held->texts = malloc(given->error.size + head + tail + given->outputs.size + 1);
+    char *at = held->texts = malloc(given->error.size + head + tail + given->outputs.size + given->cause.size + 1);
     if (at == NULL)
         return false;
     *report = *given;
@@ -169,6 +169,7 @@ static bool keep_report(const struct hub *hub, struct held *held, const struct r
     report->output_tail =
         copy_to(&at, tail > 0 ? (const char *)given->output_tail.data + given->output_tail.size - tail : NULL, tail);
     report->outputs = copy_to(&at, given->outputs.data, given->outcome == RUN_SUCCESS ? given->outputs.size : 0);
+    report->cause = copy_to(&at, given->cause.data, given->cause.size);
     report->output_truncated |= is_cut;
     if ((unsigned)report->reason >= REASON_COUNT)
         report->reason = REASON_NONE;

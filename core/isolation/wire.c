@@ -203,6 +203,8 @@ void wire_put_result(struct buffer *out, const struct chronos_result *result)
     put_pairs(out, result->attributes, result->n_attributes);
     wire_put_text(out, result->cause);
     put_u64(out, result->flags);
+    put_u64(out, result->cpu_ns);
+    put_u64(out, result->peak_memory_bytes);
 }
 
 struct chronos_result wire_take_result(struct reader *body)
@@ -217,6 +219,8 @@ struct chronos_result wire_take_result(struct reader *body)
     result.attributes = take_pairs(body, &result.n_attributes);
     result.cause = wire_take_text(body);
     result.flags = take_u64(body);
+    result.cpu_ns = take_u64(body);
+    result.peak_memory_bytes = take_u64(body);
     return result;
 }
 

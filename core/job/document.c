@@ -12,6 +12,7 @@
 #include "job/bounds.h"
 #include "job/command_text.h"
 #include "job/config_warnings.h"
+#include "job/expect.h"
 #include "job/fields.h"
 #include "job/hosts.h"
 #include "job/links.h"
@@ -637,6 +638,7 @@ static void parse(struct parsing *p)
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     autonomous_read(&p->fields, p->stored, p->schedule, p->job, &p->out);
     p->no_memory |= !pipeline_read(&p->fields, p->schedule, p->job, &p->out);
+    expect_read(&p->fields, &p->job->spec, &p->out);
     json_object_end(&p->out);
     if (p->fields.errors->count == 0)
         rules_check_slots(&p->fields, p->stored, p->defaults, p->schedule, &p->job->spec);

@@ -191,6 +191,8 @@ const struct job_field job_fields[] = {
      .help = "Each run waits until a person [approves](approval.md) it."},
     {.name = "calls", OWN("map"), .level = 3,
      .help = "Limits for each group of calls."},
+    {.name = "expect", OWN("map"), .level = 3,
+     .help = "A success that breaks one of these [expectations](expect.md) is a failure."},
     {.name = "changing", OWN("list of names"), .level = 3, .is_transient = true,
      .help = "Not stored: jobs that [change together](parameters.md#changing-a-name) with this one."},
 
@@ -256,6 +258,18 @@ const struct job_field job_fields[] = {
      AT(rules.calls_group_max_concurrent),
      FLAG("group-max-concurrent", "N", "calls of each group that run at the same time; '': the default"),
      .help = "Calls of each group that run at the same time. Default: half of `max_concurrent`, at most 100."},
+
+    {.parent = "/expect", .name = "min_duration", DURATION(0, 365 * DAYS),
+     FLAG("expect-min-duration", "DURATION", "a run that succeeds sooner has failed; 0s: no rule"),
+     .help = "Shortest duration of an attempt; less than `timeout`."},
+    {.parent = "/expect", .name = "output_contains", OWN("list of texts"),
+     FLAG("expect-output", "TEXT", "a run that does not print this has failed; repeatable; '': no rule"),
+     .flag.is_repeatable = true,
+     .help = "The output must contain each of these texts: at most 16, of 256 bytes each."},
+    {.parent = "/expect", .name = "output_lacks", OWN("list of texts"),
+     FLAG("expect-no-output", "TEXT", "a run that prints this has failed; repeatable; '': no rule"),
+     .flag.is_repeatable = true,
+     .help = "The output must contain none of these texts; the same limits."},
 
     {.name = "id", ANSWER, .help = "Begins with `job_`. It never changes, and no other job gets it."},
     {.name = "version", ANSWER, .help = "Starts at 1 and grows by 1 with each change."},
@@ -338,6 +352,7 @@ static void collect_names(void)
                      : job_field_is_in(field, "/rollout")  ? JOB_NAMES_ROLLOUT
                      : job_field_is_in(field, "/approval") ? JOB_NAMES_APPROVAL
                      : job_field_is_in(field, "/calls")    ? JOB_NAMES_CALLS
+                     : job_field_is_in(field, "/expect")   ? JOB_NAMES_EXPECT
                                                            : JOB_NAMES_RETRY,
                      field->name);
             continue;

@@ -49,8 +49,8 @@ static bool is_given(const cJSON *patch, const char *key)
 /* A job has either an executor or `ping`, and the newer one wins. */
 static void drop_other_kind(const struct plugin_registry *registry, cJSON *base, const cJSON *patch)
 {
-    static const char *const of_executors[] = {"executor",   "config", "placement",    "rollout",
-                                               "autonomous", "locks",  "retry_policy", "skip_exit_codes"};
+    static const char *const of_executors[] = {"executor", "config",       "placement",       "rollout", "autonomous",
+                                               "locks",    "retry_policy", "skip_exit_codes", "expect"};
     const cJSON *member;
     bool names_executor = is_given(patch, "executor");
     if (is_given(patch, "ping"))

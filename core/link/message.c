@@ -88,6 +88,10 @@ static const struct field report_fields[] = {
     FIELD(BOOL, link_report, has_more),
     FIELD(NUMBER, link_report, after_ms),
     FIELD(BYTES, link_report, report.outputs),
+    FIELD(BYTES, link_report, report.cause),
+    FIELD(BOOL, link_report, report.is_output_lost),
+    FIELD(NUMBER, link_report, report.usage.cpu_ms),
+    FIELD(NUMBER, link_report, report.usage.peak_memory_bytes),
     {0},
 };
 static const struct field range_fields[] = {
@@ -327,7 +331,7 @@ static bool is_report(const struct run_report *report)
 {
     return (report->kind == REPORT_STARTED || report->kind == REPORT_FINISHED || report->kind == REPORT_RELEASED) &&
            is_time(report->started_ms) && is_time(report->duration_ms) && is_time(report->retry_after_ms) &&
-           report->error.size <= RUN_ERROR_MAX &&
+           report->error.size <= RUN_ERROR_MAX && report->cause.size <= RUN_CAUSE_MAX &&
            report->output_head.size + report->output_tail.size <= REPLICATED_OUTPUT_MAX &&
            report->outputs.size <= RUN_OUTPUTS_BYTES_MAX && values_are_valid(report->outputs);
 }

@@ -147,13 +147,14 @@ void attempt_started(struct runner *runner, struct attempt *attempt)
 
 /* --- end --- */
 
-static void add_executor_facts(const struct runner *runner, struct attempt *attempt)
+/* Nodes below that level cannot read these members. */
+static void fit_to_level(const struct runner *runner, struct run_report *report)
 {
-    if ((attempt->cause[0] == '\0' && attempt->result.flags == 0) ||
-        cluster_feature_level(runner->cluster) < DETACH_LEVEL)
+    if (cluster_feature_level(runner->cluster) >= DETACH_LEVEL)
         return;
-    attempt->report.cause = (struct bytes){attempt->cause, strlen(attempt->cause)};
-    attempt->report.is_output_lost = (attempt->result.flags & CHRONOS_RESULT_OUTPUT_LOST) != 0;
+    report->cause = (struct bytes){NULL, 0};
+    report->is_output_lost = false;
+    report->usage = (struct run_usage){0, 0};
 }
 
 void attempt_report_detached(struct runner *runner, struct attempt *attempt, enum reason reason, const char *error)
@@ -173,7 +174,7 @@ void attempt_completed(struct runner *runner, struct attempt *attempt)
         count_start(runner, attempt, times.started_ms); /* the run ended before start() returned */
     base_report(runner, attempt, REPORT_FINISHED);
     verdict_of_result(attempt, &times);
-    add_executor_facts(runner, attempt);
+    fit_to_level(runner, &attempt->report);
     keep_output(runner, attempt);
     runner->finished++;
     queue_finished(runner, attempt);

@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/map.h"
+#include "execute/expectation.h"
 #include "execute/params.h"
 #include "execute/run_values.h"
 #include "options/value_places.h"
@@ -29,8 +30,10 @@ enum status values_read_job(struct job *job, struct bytes document, struct error
                        item->string != NULL ? item->valuestring : "");
     cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(job->document, "skip_exit_codes"))
         put_u8(&job->skip_exit_codes, (uint8_t)item->valueint);
+    buffer_init(&job->expect, RUN_VALUES_MAX);
+    expectation_encode(cJSON_GetObjectItemCaseSensitive(job->document, "expect"), &job->expect);
     job->has_references = value_reference_is_in(document);
-    if (job->outputs.failed != STATUS_OK || job->skip_exit_codes.failed != STATUS_OK)
+    if (job->outputs.failed != STATUS_OK || job->skip_exit_codes.failed != STATUS_OK || job->expect.failed != STATUS_OK)
         return no_memory(err);
     return params != NULL ? params_compile(params, &job->params, err) : STATUS_OK;
 }
@@ -184,7 +187,8 @@ static enum status follow_references(const struct state *state, const struct job
 
 static enum status encode(const struct run_values *values, enum status used, struct buffer *out, struct error *err)
 {
-    if (values->params.size + values->declared.size + values->skip_exit_codes.size > 0 || values->are_references_live)
+    if (values->params.size + values->declared.size + values->skip_exit_codes.size + values->expect.size > 0 ||
+        values->are_references_live)
         run_values_encode(values, out);
     if (used == STATUS_TOO_LARGE || out->failed == STATUS_TOO_LARGE)
         return error_set(err, STATUS_TOO_LARGE,
@@ -216,7 +220,8 @@ enum status values_take(const struct state *state, const struct job *job, const 
     struct buffer accepted;
     struct run_values values = {.params = run->extras.params,
                                 .declared = buffer_bytes(&job->outputs),
-                                .skip_exit_codes = buffer_bytes(&job->skip_exit_codes)};
+                                .skip_exit_codes = buffer_bytes(&job->skip_exit_codes),
+                                .expect = buffer_bytes(&job->expect)};
     enum status status = run->trigger == TRIGGER_CALL ? check_declared(job->params, values.params, err) : STATUS_OK;
     buffer_init(out, RUN_VALUES_MAX);
     buffer_init(&t.used, RUN_VALUES_MAX);

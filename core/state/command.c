@@ -328,15 +328,25 @@ void assign_encode(const struct placement_node *nodes, uint32_t node_count, cons
     }
 }
 
+static void put_report_more(struct buffer *out, const struct run_report *report)
+{
+    put_u32(out, report->attachment);
+    put_u32(out, report->handle_version);
+    put_blob(out, report->handle.data, report->handle.size);
+    put_blob(out, report->cause.data, report->cause.size);
+    put_u8(out, report->is_output_lost);
+}
+
 void put_report(struct buffer *out, const struct run_report *report)
 {
     const bool has_more =
         report->attachment != 0 || report->handle.size > 0 || report->cause.size > 0 || report->is_output_lost;
+    const bool has_usage = report->usage.cpu_ms != 0 || report->usage.peak_memory_bytes != 0;
     put_id(out, &report->execution);
     put_u32(out, report->attempt);
     put_u64(out, report->session);
     put_u8(out, (uint8_t)(report->kind | (report->outputs.size > 0 ? REPORT_HAS_OUTPUTS : 0) |
-                          (has_more ? REPORT_HAS_MORE : 0)));
+                          (has_more ? REPORT_HAS_MORE : 0) | (has_usage ? REPORT_HAS_USAGE : 0)));
     put_i64(out, report->started_ms);
     put_i64(out, report->duration_ms);
     put_u8(out, (uint8_t)report->outcome);
@@ -354,13 +364,12 @@ void put_report(struct buffer *out, const struct run_report *report)
     buffer_append(out, report->output_digest, sizeof report->output_digest);
     if (report->outputs.size > 0)
         put_blob(out, report->outputs.data, report->outputs.size);
-    if (!has_more)
-        return;
-    put_u32(out, report->attachment);
-    put_u32(out, report->handle_version);
-    put_blob(out, report->handle.data, report->handle.size);
-    put_blob(out, report->cause.data, report->cause.size);
-    put_u8(out, report->is_output_lost);
+    if (has_more)
+        put_report_more(out, report);
+    if (has_usage) {
+        put_i64(out, report->usage.cpu_ms);
+        put_i64(out, report->usage.peak_memory_bytes);
+    }
 }
 
 void report_encode(const struct run_report *items, uint32_t count, struct buffer *out)

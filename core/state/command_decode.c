@@ -282,13 +282,20 @@ static void take_report_more(struct reader *r, struct run_report *ret)
         ret->cause = (struct bytes){NULL, 0};
 }
 
+/* JSON holds larger numbers inexactly, and sums of them could overflow. */
+static int64_t take_amount(struct reader *r)
+{
+    const int64_t amount = take_i64(r);
+    return amount > 0 && amount < INT64_C(1) << 53 ? amount : 0;
+}
+
 void take_report(struct reader *r, struct run_report *ret)
 {
     *ret = (struct run_report){.execution = take_known_id(r)};
     ret->attempt = take_u32(r);
     ret->session = take_u64(r);
     const uint8_t kind = take_u8(r);
-    ret->kind = (enum report_kind)(kind & ~(REPORT_HAS_OUTPUTS | REPORT_HAS_MORE));
+    ret->kind = (enum report_kind)(kind & ~(REPORT_HAS_OUTPUTS | REPORT_HAS_MORE | REPORT_HAS_USAGE));
     ret->started_ms = take_i64(r);
     ret->duration_ms = take_i64(r);
     ret->outcome = (enum run_status)take_enum(r, RUN_STATUS_COUNT);
@@ -308,6 +315,10 @@ void take_report(struct reader *r, struct run_report *ret)
         ret->outputs = take_blob(r);
     if ((kind & REPORT_HAS_MORE) != 0)
         take_report_more(r, ret);
+    if (kind & REPORT_HAS_USAGE) {
+        ret->usage.cpu_ms = take_amount(r);
+        ret->usage.peak_memory_bytes = take_amount(r);
+    }
     if (ret->outcome != RUN_SUCCESS || ret->outputs.size > RUN_OUTPUTS_BYTES_MAX || !values_are_valid(ret->outputs))
         ret->outputs = (struct bytes){NULL, 0};
     cut_output(ret);

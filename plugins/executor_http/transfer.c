@@ -527,6 +527,7 @@ bool transfer_finish(struct transfer *t, CURLcode code, struct chronos_result *r
     if (!will_redirect(t, status)) {
         outcome_of_status(t, status, result, message);
         outcome_of_content(t, status, result, message);
+        result->flags = t->cut ? CHRONOS_RESULT_OUTPUT_LOST : 0;
         show_caveat(t, result);
         return t->job.progress != NULL && finish_part(t, result, message);
     }

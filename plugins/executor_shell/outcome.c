@@ -98,6 +98,8 @@ struct chronos_result outcome_of_exit(const struct run *run, char message[MESSAG
 
     result.exit_code = run->exit.exit_code;
     result.term_signal = run->exit.term_signal;
+    result.cpu_ns = run->exit.cpu_us * 1000;
+    result.peak_memory_bytes = run->exit.peak_memory_bytes;
     describe_exit(run, how, sizeof(how));
     if (run->exit.signalled != 0) {
         result.outcome = CHRONOS_OUTCOME_CANCELLED;

@@ -187,8 +187,11 @@ static void encode_report(const struct run_report *report, bool needs_store, str
     put_blob(out, report->error.data, report->error.size);
     put_blob(out, report->output_head.data, report->output_head.size);
     put_blob(out, report->output_tail.data, report->output_tail.size);
-    if (report->outputs.size > 0)
-        put_blob(out, report->outputs.data, report->outputs.size);
+    put_blob(out, report->outputs.data, report->outputs.size);
+    put_blob(out, report->cause.data, report->cause.size);
+    put_u8(out, report->is_output_lost);
+    put_i64(out, report->usage.cpu_ms);
+    put_i64(out, report->usage.peak_memory_bytes);
 }
 
 bool slot_write_report(const struct slot_files *files, const struct run_report *report, bool needs_store)
@@ -235,6 +238,12 @@ static bool decode_report(struct reader *r, struct run_report *report, bool *ret
     report->output_tail = take_blob(r);
     if (r->at < r->end)
         report->outputs = take_blob(r);
+    if (r->at < r->end) {
+        report->cause = take_blob(r);
+        report->is_output_lost = take_u8(r) != 0;
+        report->usage.cpu_ms = take_i64(r);
+        report->usage.peak_memory_bytes = take_i64(r);
+    }
     return !r->failed;
 }
 

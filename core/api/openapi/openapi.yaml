@@ -1229,6 +1229,8 @@ types:
     table: /approval
   CallLimits:
     table: /calls
+  Expectations:
+    table: /expect
   Param:
     type?: text|number|boolean|date|json - default text
     min?: number or text
@@ -1406,6 +1408,7 @@ types:
     waiting_for?: text - why the attempt waits in its executor, or why no node attaches
     cause?: text - of the newest attempt that has ended
     output_lost?: boolean - of that attempt
+    usage?: Usage - of that attempt
     attempts: list 0..ATTEMPTS_KEPT of Attempt - the first and the newest ones
     exit_code?: integer or null
     status_code?: integer or null - of a webhook
@@ -1434,9 +1437,14 @@ types:
     outcome: RunStatus or null - null while the attempt runs
     exit_code?: integer or null
     status_code?: integer or null
-    cause?: text - the executor's name for this end, such as out_of_memory
+    cause?: text - expectation, or the executor's name for this end, such as out_of_memory
     output_lost?: boolean - true if the executor could not get all output
+    usage?: Usage
+    output_bytes?: integer - all that it printed
     error: text or null
+  Usage:
+    cpu_ms?: integer - user and system time
+    peak_memory_bytes?: integer
   StartedExecution:
     like: Execution
     executions?: list of ExecutionId - with placement all, the runs on all nodes
@@ -1779,6 +1787,9 @@ types:
     completed_at: time or null
     duration_ms: integer or null
     exit_code: integer or null
+    cause?: text
+    usage?: Usage
+    output_bytes?: integer
     error: text or null
     output_group: integer or null
   HostRunPage:
@@ -2254,9 +2265,12 @@ job_fields:
   skip_exit_codes?: list of integer 1..255
   approval?: boolean or ApprovalRule
   calls?: CallLimits
+  expect?: Expectations
   changing?: list of text
   others_only?: boolean
   group_rate?: text
+  output_contains?: text 1..EXPECT_TEXT_MAX or list 0..EXPECT_TEXTS_MAX of text 1..EXPECT_TEXT_MAX
+  output_lacks?: text 1..EXPECT_TEXT_MAX or list 0..EXPECT_TEXTS_MAX of text 1..EXPECT_TEXT_MAX
   at_once?: integer 1.. or text
   stop_after?: integer 1.. or text
 

@@ -89,6 +89,8 @@ static const struct {
     int64_t value;
 } limits[] = {LIMIT(APPROVAL_COMMENT_MAX),
               LIMIT(ATTEMPTS_KEPT),
+              LIMIT(EXPECT_TEXT_MAX),
+              LIMIT(EXPECT_TEXTS_MAX),
               LIMIT(BACKFILL_PARALLEL_MAX),
               LIMIT(CALL_GROUP_MAX),
               LIMIT(CALL_KEY_MAX),

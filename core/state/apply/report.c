@@ -63,9 +63,14 @@ void describe_attempt(const struct apply *a, const struct run_report *report, st
     record->completed_ms =
         record->started_ms != 0 ? completed_at(a, record->started_ms, duration_of(report)) : a->wall_ms;
     report_copy_text(report->error, record->error);
-    if (a->is_level_3 && report->cause.size > 0)
+    if (!a->is_level_3)
+        return;
+    if (report->cause.size > 0)
         *(char *)mempcpy(record->cause, report->cause.data, report->cause.size) = '\0';
-    record->is_output_lost = a->is_level_3 && report->is_output_lost;
+    record->is_output_lost = report->is_output_lost;
+    record->has_output_bytes = report->output_bytes > 0 || report->outcome != RUN_LOST;
+    record->output_bytes = report->output_bytes < INT64_MAX ? (int64_t)report->output_bytes : INT64_MAX;
+    record->usage = report->usage;
 }
 
 /* Adds the attempt to the run's history, and sets the run's first start if that was never reported. */

@@ -103,6 +103,35 @@ bool host_run_is_sent(const struct host_run *run)
     return run->phase >= HOST_ASSIGNED && run->phase <= HOST_UNKNOWN && !run->is_autonomous;
 }
 
+struct reported_facts reported_facts_of(const struct attempt_record *record)
+{
+    struct reported_facts facts = {.has_output_bytes = record->has_output_bytes,
+                                   .is_output_lost = record->is_output_lost,
+                                   .output_bytes = record->output_bytes,
+                                   .usage = record->usage};
+    memcpy(facts.cause, record->cause, sizeof facts.cause);
+    return facts;
+}
+
+static void put_facts(struct buffer *out, const struct reported_facts *facts)
+{
+    put_u8(out, facts->is_output_lost);
+    put_i64(out, facts->output_bytes);
+    put_i64(out, facts->usage.cpu_ms);
+    put_i64(out, facts->usage.peak_memory_bytes);
+    put_string(out, facts->cause);
+}
+
+static void take_facts(struct reader *r, struct reported_facts *ret)
+{
+    ret->has_output_bytes = true;
+    ret->is_output_lost = take_bool(r);
+    ret->output_bytes = take_i64(r);
+    ret->usage.cpu_ms = take_i64(r);
+    ret->usage.peak_memory_bytes = take_i64(r);
+    take_string(r, ret->cause, sizeof ret->cause);
+}
+
 void host_run_encode(const struct host_run *run, struct buffer *out)
 {
     put_u8(out, ROW_FORMAT);
@@ -123,11 +152,13 @@ void host_run_encode(const struct host_run *run, struct buffer *out)
     put_string(out, run->name);
     put_string(out, run->node);
     put_string(out, run->error);
-    if (run->phase == HOST_ENDED)
-        return;
-    put_i64(out, run->latest_start_ms);
-    put_i64(out, run->timer_ms);
-    put_id(out, &run->incarnation);
+    if (run->phase != HOST_ENDED) {
+        put_i64(out, run->latest_start_ms);
+        put_i64(out, run->timer_ms);
+        put_id(out, &run->incarnation);
+    }
+    if (run->facts.has_output_bytes)
+        put_facts(out, &run->facts);
 }
 
 static void take_flags(struct reader *r, struct host_run *run)
@@ -172,6 +203,8 @@ enum status host_run_decode(const struct id *execution, uint32_t host, struct by
         run.timer_ms = take_i64(&r);
         run.incarnation = take_id(&r);
     }
+    if (!r.failed && r.at < r.end)
+        take_facts(&r, &run.facts);
     r.failed |= run.phase < HOST_DELAYED;
     status = row_close(&r, "host_runs", err);
     if (!status)

@@ -97,6 +97,7 @@ static const struct member_field extra_fields[] = {
     INT(83, run_extras, attachment.detached_ms),
     TEXTS(84, run_extras, attachment.waiting_for),
     BYTES(85, run_extras, causes),
+    BYTES(86, run_extras, usages),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),

@@ -103,12 +103,48 @@ static bool unpack_causes(struct open_run *run)
     return !r.failed;
 }
 
+/* For each attempt with has_output_bytes: u8 index in the history, i64 output_bytes, cpu_ms and peak_memory_bytes. */
+enum { USAGE_SIZE = 1 + 3 * 8, USAGES_SIZE_MAX = ATTEMPTS_KEPT * USAGE_SIZE };
+
+static struct bytes pack_usages(const struct open_run *run, uint8_t out[USAGES_SIZE_MAX])
+{
+    uint8_t *at = out;
+    for (uint32_t i = 0; i < run->history_count; i++) {
+        const struct attempt_record *attempt = &run->history[i];
+        if (!attempt->has_output_bytes)
+            continue;
+        at[0] = (uint8_t)i;
+        store_le64(at + 1, (uint64_t)attempt->output_bytes);
+        store_le64(at + 9, (uint64_t)attempt->usage.cpu_ms);
+        store_le64(at + 17, (uint64_t)attempt->usage.peak_memory_bytes);
+        at += USAGE_SIZE;
+    }
+    return (struct bytes){out, (size_t)(at - out)};
+}
+
+/* False: they are damaged. */
+static bool unpack_usages(struct open_run *run)
+{
+    struct reader r = reader_of(run->extras.usages.data, run->extras.usages.size);
+    while (!r.failed && r.at < r.end) {
+        const uint8_t index = take_enum(&r, run->history_count);
+        struct attempt_record *attempt = &run->history[r.failed ? 0 : index];
+        attempt->has_output_bytes = true;
+        attempt->output_bytes = take_i64(&r);
+        attempt->usage.cpu_ms = take_i64(&r);
+        attempt->usage.peak_memory_bytes = take_i64(&r);
+    }
+    run->extras.usages = (struct bytes){NULL, 0};
+    return !r.failed;
+}
+
 void open_run_encode(const struct open_run *run, struct buffer *out)
 {
     assert(run->history_count <= ATTEMPTS_KEPT);
-    uint8_t causes[CAUSES_SIZE_MAX];
+    uint8_t causes[CAUSES_SIZE_MAX], usages[USAGES_SIZE_MAX];
     struct run_extras extras = run->extras;
     extras.causes = pack_causes(run, causes);
+    extras.usages = pack_usages(run, usages);
     bool is_tagged = run->trigger > TRIGGER_REPLAY || run->reason > REASON_RESTORED || run_extras_are_used(&extras);
     put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_id(out, &run->previous);
@@ -195,7 +231,8 @@ enum status open_run_decode(const struct id *key, struct bytes row, struct open_
     for (uint32_t i = 0; i < run.history_count; i++)
         take_attempt(&r, &run.history[i]);
     take_run_extras(&fields, &run.extras);
-    r.failed |= fields.failed || (run.extras.causes.size > 0 && !unpack_causes(&run));
+    r.failed |= fields.failed || (run.extras.causes.size > 0 && !unpack_causes(&run)) ||
+                (run.extras.usages.size > 0 && !unpack_usages(&run));
     status = row_close(&r, "open", err);
     if (status)
         return status;

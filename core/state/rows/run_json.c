@@ -7,6 +7,7 @@
 #include "state/calls/calls.h"
 #include "state/hosts/rollout.h"
 #include "state/rows/record_internal.h"
+#include "state/rows/usage.h"
 #include "state/rows/values.h"
 
 static void member_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id)
@@ -36,12 +37,13 @@ static void member_code(struct json_writer *w, int32_t exit_code, int32_t status
         json_member_null(w, "status_code");
 }
 
-static void write_attempt_cause(struct json_writer *w, const struct attempt_record *attempt)
+static void write_attempt_facts(struct json_writer *w, const struct attempt_record *attempt)
 {
     if (attempt->cause[0] != '\0')
         json_member_string(w, "cause", attempt->cause);
     if (attempt->is_output_lost)
         json_member_bool(w, "output_lost", true);
+    usage_write(w, &attempt->usage);
 }
 
 static void write_attempt(struct json_writer *w, const struct attempt_record *attempt)
@@ -54,7 +56,9 @@ static void write_attempt(struct json_writer *w, const struct attempt_record *at
     json_member_time(w, "completed_at", attempt->completed_ms);
     json_member_string(w, "outcome", ended ? run_status_name(attempt->outcome) : NULL);
     member_code(w, attempt->exit_code, attempt->status_code);
-    write_attempt_cause(w, attempt);
+    write_attempt_facts(w, attempt);
+    if (attempt->has_output_bytes)
+        json_member_int(w, "output_bytes", attempt->output_bytes);
     member_text(w, "error", attempt->error);
     json_object_end(w);
 }
@@ -157,7 +161,7 @@ static void write_result_code(struct json_writer *w, const struct open_run *run)
     const struct attempt_record *last = run->history_count ? &run->history[run->history_count - 1] : NULL;
     member_code(w, last ? last->exit_code : -1, last ? last->status_code : -1);
     if (last != NULL)
-        write_attempt_cause(w, last);
+        write_attempt_facts(w, last);
 }
 
 static void write_output(struct json_writer *w, const struct run_end *end, struct buffer *scratch)

@@ -91,10 +91,11 @@ struct guardian_report {
     uint32_t limit_met;   /* EXITED: the limit (enum run_limit) that its processes reached; 0: none */
     /* EXITED: 1 if the kernel killed a process for lack of memory, but not because of the run's own limit. */
     uint32_t exhausted;
+    uint64_t cpu_us, peak_memory_bytes; /* EXITED; the memory is that of its largest process */
 };
 
 static_assert(sizeof(struct guardian_request) == 16, "guardian_request has no padding");
 static_assert(sizeof(struct guardian_spec) == 80, "guardian_spec has no padding");
-static_assert(sizeof(struct guardian_report) == 48, "guardian_report has no padding");
+static_assert(sizeof(struct guardian_report) == 64, "guardian_report has no padding");
 
 #endif

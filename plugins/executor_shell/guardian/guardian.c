@@ -329,14 +329,28 @@ static void learn_exec(struct child *child)
     exec_ended(child, got == (ssize_t)sizeof(failure) ? &failure : NULL);
 }
 
+static uint64_t cpu_us_of(const struct rusage *used)
+{
+    return (uint64_t)(used->ru_utime.tv_sec + used->ru_stime.tv_sec) * 1000000 +
+           (uint64_t)(used->ru_utime.tv_usec + used->ru_stime.tv_usec);
+}
+
+/* `used` lacks the processes that nobody waited for, such as those of a cancelled run. */
+static void tell_usage(const struct child *child, const struct rusage *used, struct guardian_report *message)
+{
+    uint64_t waited_us = cpu_us_of(used), all_us = run_cgroup_cpu_us(&child->cgroup);
+
+    message->cpu_us = all_us > waited_us ? all_us : waited_us;
+    message->peak_memory_bytes = (uint64_t)used->ru_maxrss * 1024;
+}
+
 /* Reports the limit that explains a failure. `used`: processor time of the first process and of the children that it
  * waited for. */
 static void tell_limit(const struct child *child, const struct rusage *used, struct guardian_report *message)
 {
     bool is_killed = message->term_signal == SIGKILL || message->exit_code == SHELL_SIGNAL_BASE + SIGKILL;
     bool exhausted = false;
-    uint64_t used_ms = (uint64_t)(used->ru_utime.tv_sec + used->ru_stime.tv_sec) * 1000 +
-                       (uint64_t)(used->ru_utime.tv_usec + used->ru_stime.tv_usec) / 1000;
+    uint64_t used_ms = cpu_us_of(used) / 1000;
 
     message->limit_met = child->limit_met != 0 ? child->limit_met : run_cgroup_limit_met(&child->cgroup, &exhausted);
     message->exhausted = exhausted && is_killed;
@@ -364,6 +378,7 @@ static void bury(size_t index, const siginfo_t *info)
         run_cgroup_signal(&child.cgroup, child.pid, SIGKILL);
     }
     (void)wait4(child.pid, NULL, 0, &used);
+    tell_usage(&child, &used, &message);
     if (message.exit_code != 0 && !child.signalled) {
         tell_limit(&child, &used, &message);
     }

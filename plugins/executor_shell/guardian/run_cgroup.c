@@ -112,6 +112,7 @@ int run_cgroup_make(struct run_cgroup *cgroup, const char *name, const struct ru
     int failed = 0;
     if (!may_be_spare(limits)) {
         failed = make_folder(cgroup->name, name);
+        cgroup->is_own = true;
     } else if (!cgroup_spare_take(cgroup->name)) {
         failed = mkdirat(folder, cgroup->name, 0755) == 0 ? 0 : errno;
     }
@@ -254,6 +255,11 @@ int run_cgroup_cpu_left_ms(struct run_cgroup *cgroup)
     }
     int64_t wait = cgroup->cpu_look_ms - now;
     return wait < CPU_LOOK_MS_MAX ? (int)wait : CPU_LOOK_MS_MAX;
+}
+
+uint64_t run_cgroup_cpu_us(const struct run_cgroup *cgroup)
+{
+    return cgroup->is_own && cgroup->name[0] != '\0' ? cgroup_count(folder, cgroup->name, "cpu.stat", "usage_usec") : 0;
 }
 
 /* True if the count of killed processes outside of runs with their own count has grown since the last call. */

@@ -12,6 +12,7 @@
 struct run_cgroup {
     char name[CGROUP_NAME_SIZE]; /* "": the run has no cgroup */
     int fd;                      /* its directory, from run_cgroup_make until run_cgroup_close */
+    bool is_own;                 /* it is no spare one, so its counters are those of this run */
     unsigned held;               /* the limits (enum run_limit) that the cgroup applies to all processes together */
     uint64_t cpu_ms;             /* the limit of processor time */
     int64_t cpu_look_ms;         /* the earliest time at which the limit can be reached */
@@ -37,6 +38,8 @@ pid_t run_cgroup_start(const struct run_cgroup *cgroup, void (*child)(void *arg)
 void run_cgroup_signal(const struct run_cgroup *cgroup, pid_t leader, int number);
 /* Milliseconds until the run can have used up its processor time; ask again then. 0: it has; -1: no limit. */
 int run_cgroup_cpu_left_ms(struct run_cgroup *cgroup);
+/* The processor time of all its processes so far; 0: unknown. */
+uint64_t run_cgroup_cpu_us(const struct run_cgroup *cgroup);
 /* Call it before run_cgroup_end. Returns the limit (enum run_limit) that the run has reached, or 0. *ret_exhausted: the
  * kernel killed one of its processes because the service or the machine was out of memory. */
 unsigned run_cgroup_limit_met(const struct run_cgroup *cgroup, bool *ret_exhausted);

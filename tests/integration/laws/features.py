@@ -94,6 +94,14 @@ def judged_by_other_laws(world, job, value):
     return ()
 
 
+@feature("expect", 0.15, {"output_contains": ["says success"], "output_lacks": ["says failed"]})
+def no_good_attempt_breaks_an_expectation(world, job, _):
+    """The commands print these texts in agreement with their exit code."""
+    for run in world.fresh(job.key):
+        if any(attempt.get("cause") == "expectation" for attempt in run["attempts"]):
+            yield f"{run['id']} broke an expectation that its output meets"
+
+
 @feature("params", 0)
 def commands_get_the_parameter(world, job, params):
     for attempt in fresh_attempts(world, job):

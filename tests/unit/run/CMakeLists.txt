@@ -4,7 +4,7 @@ target_link_options(run_probe PRIVATE -Wl,--version-script=${PROJECT_SOURCE_DIR}
 set_target_properties(run_probe PROPERTIES PREFIX "" OUTPUT_NAME executor_probe
   LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests/plugins)
 
-foreach(test capture lost masker message params)
+foreach(test capture expectation lost masker message params)
   chronos_unit_test(run_${test} SOURCES test_${test}.c USES chronos_run)
 endforeach()
 

@@ -1,4 +1,4 @@
-/* The flags for params, outputs, skip_exit_codes and approval that are no single value. */
+/* The flags for params, outputs, skip_exit_codes, approval and expect that are no single value. */
 #include <stdio.h>
 #include <string.h>
 
@@ -40,6 +40,13 @@ static bool add_item(cJSON *list, const char *text, bool is_patch)
            NULL; /* no pointer: it is refused */
 }
 
+/* NULL: out of memory. */
+static cJSON *expect_of(cJSON *job)
+{
+    cJSON *expect = cJSON_GetObjectItemCaseSensitive(job, "expect");
+    return expect != NULL ? expect : cJSON_AddObjectToObject(job, "expect");
+}
+
 static enum status put_list(const struct arguments *arguments, const char *flag, cJSON *job, struct error *err)
 {
     char field[JOB_FLAG_FIELD_SIZE];
@@ -50,7 +57,9 @@ static enum status put_list(const struct arguments *arguments, const char *flag,
     job_flag_field(flag, field);
     const bool is_params = strcmp(flag, "param") == 0, is_patch = strcmp(arguments->command->name, "update") == 0;
     const bool is_map = is_params || (strcmp(flag, "outputs") == 0 && strchr(text, '=') != NULL);
-    cJSON *list = is_map ? cJSON_AddObjectToObject(job, field + 1) : cJSON_AddArrayToObject(job, field + 1);
+    const char *key = strrchr(field, '/') + 1;
+    cJSON *parent = key > field + 1 ? expect_of(job) : job;
+    cJSON *list = is_map ? cJSON_AddObjectToObject(parent, key) : cJSON_AddArrayToObject(parent, key);
     for (; text != NULL; text = arguments_next(arguments, flag, &cursor)) {
         if (!utf8_valid(text, strlen(text), NULL))
             return error_set(err, STATUS_INVALID, "--%s is not UTF-8", flag);
@@ -80,7 +89,7 @@ static enum status put_approval(const struct arguments *arguments, cJSON *job, s
 
 enum status job_flags_pipeline(const struct arguments *arguments, cJSON *job, struct error *err)
 {
-    static const char *const lists[] = {"param", "outputs", "skip-exit-code"};
+    static const char *const lists[] = {"param", "outputs", "skip-exit-code", "expect-output", "expect-no-output"};
     enum status status = put_approval(arguments, job, err);
     for (size_t i = 0; i < sizeof lists / sizeof *lists && status == STATUS_OK; i++)
         status = put_list(arguments, lists[i], job, err);

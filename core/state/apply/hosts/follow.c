@@ -32,6 +32,7 @@ void host_run_assign(struct rollout *r, struct host_run *run, const struct host_
     run->started_ms = run->completed_ms = 0;
     run->duration_ms = run->exit_code = run->status_code = -1;
     run->group = 0;
+    run->facts = (struct reported_facts){.cause = ""};
     run->error[0] = run->node[0] = '\0';
     set_phase(run, HOST_ASSIGNED, REASON_NONE, 0);
     run->timer_ms = host_run_deadline(r, run, host);

@@ -50,6 +50,7 @@ static enum status finish(struct rollout *r, struct host_run *run, struct run_re
     run->duration_ms = record.started_ms == 0 ? -1 : report->duration_ms > 0 ? report->duration_ms : 0;
     run->exit_code = record.exit_code;
     run->status_code = record.status_code;
+    run->facts = reported_facts_of(&record);
     run->outcome = report->outcome;
     run->is_unanswered = false;
     memcpy(run->error, record.error, sizeof run->error);

@@ -55,7 +55,12 @@ static void add_attempt(const struct rollout *r, struct open_run *run, const str
                                     .completed_ms = one->completed_ms != 0 ? one->completed_ms : r->a->wall_ms,
                                     .outcome = one->phase == HOST_UNKNOWN ? RUN_LOST : one->outcome,
                                     .exit_code = one->exit_code,
-                                    .status_code = one->status_code};
+                                    .status_code = one->status_code,
+                                    .is_output_lost = one->facts.is_output_lost,
+                                    .has_output_bytes = one->facts.has_output_bytes,
+                                    .output_bytes = one->facts.output_bytes,
+                                    .usage = one->facts.usage};
+    memcpy(record.cause, one->facts.cause, sizeof record.cause);
     memcpy(record.error, one->error, sizeof record.error);
     open_run_add_attempt(run, &record);
 }

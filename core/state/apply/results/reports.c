@@ -58,6 +58,7 @@ static enum status take_attempt(struct reporting *p, struct rollout *r, struct h
     run->attempt = item->report.attempt;
     run->started_ms = p->record.started_ms;
     run->timer_ms = run->completed_ms = run->group = 0;
+    run->facts = (struct reported_facts){.cause = ""};
     run->phase = HOST_RUNNING;
     run->reason = item->kind == DUE_RETRIES ? REASON_RETRY : REASON_NONE;
     run->cancel = (enum reason)r->row.cancel;
@@ -75,6 +76,7 @@ static enum status take_end(struct reporting *p, struct rollout *r, struct host_
     run->duration_ms = run->started_ms == 0 ? -1 : run->completed_ms - run->started_ms;
     run->exit_code = p->record.exit_code;
     run->status_code = p->record.status_code;
+    run->facts = reported_facts_of(&p->record);
     run->outcome = report->outcome;
     memcpy(run->error, p->record.error, sizeof run->error);
     if (p->item.kind == DUE_RETRIES)
