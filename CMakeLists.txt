@@ -18,7 +18,7 @@ add_subdirectory(sdk)
 set(CHRONOS_MODULES "" CACHE STRING "Folders of core/ to build, for work on one of them; empty: all")
 set(modules ${CHRONOS_MODULES})
 if(NOT modules)
-  set(modules base sandbox tls yaml auth oidc config secrets raft schedule cron options plugin isolation state values transport log applier snapshot consensus forward membership lease cluster scheduler backup trace execute run link hub http web job history index api agent daemon ctl)
+  set(modules base sandbox tls yaml auth oidc config secrets raft schedule cron options plugin isolation state values transport log applier snapshot consensus forward membership lease cluster scheduler backup trace execute run link hub http web job history index search api agent daemon ctl)
 endif()
 if("${CHRONOS_PLUGINS}" STREQUAL "storage_lmdb;storage_sqlite;executor_shell;executor_http")
   unset(CHRONOS_PLUGINS CACHE) # a build folder of 0.1.0; the daemon loads executor_smtp, too

@@ -4,6 +4,6 @@ add_custom_command(OUTPUT ${OPENAPI_SOURCE}
     -P ${PROJECT_SOURCE_DIR}/core/config/embed.cmake
   DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/openapi/openapi.yaml ${PROJECT_SOURCE_DIR}/core/config/embed.cmake
   COMMENT "Embedding core/api/openapi/openapi.yaml" VERBATIM)
-chronos_module(api GENERATED ${OPENAPI_SOURCE} USES chronos_cron chronos_job chronos_history chronos_index chronos_sandbox chronos_base chronos_yaml chronos_auth chronos_config chronos_http chronos_plugin chronos_schedule chronos_state chronos_cluster
+chronos_module(api GENERATED ${OPENAPI_SOURCE} USES chronos_cron chronos_job chronos_history chronos_index chronos_search chronos_sandbox chronos_base chronos_yaml chronos_auth chronos_config chronos_http chronos_plugin chronos_schedule chronos_state chronos_cluster
     chronos_scheduler chronos_run chronos_hub chronos_trace PkgConfig::CRYPTO
     chronos_secrets chronos_oidc chronos_web)

@@ -23,6 +23,7 @@
 #include "api/request/route.h"
 #include "api/routes.h"
 #include "api/runs/output.h"
+#include "api/search/search.h"
 #include "api/web_page.h"
 
 enum { PATH_SHOWN_MAX = 160 };
@@ -367,7 +368,8 @@ static bool open_parts(struct api *api)
         return false;
     api->followers = followers_new(api);
     api->imports = imports_new(api);
-    return api->followers != NULL && api->imports != NULL;
+    api->searches = searches_new(api);
+    return api->followers != NULL && api->searches != NULL && api->imports != NULL;
 }
 
 /* Frees what has no handle of the loop. */
@@ -443,6 +445,7 @@ void api_close(struct api *api)
     api->server = NULL;
     monitoring_close(api);
     followers_close(api->followers);
+    searches_close(api->searches);
     imports_close(api->imports);
     indexes_close(&api->indexes);
     pending_close(api);
@@ -457,6 +460,7 @@ void api_free(struct api *api)
     access_free(api);
     monitoring_free(api);
     followers_free(api->followers);
+    searches_free(api->searches);
     imports_free(api->imports);
     indexes_free(&api->indexes);
     pending_free(api);

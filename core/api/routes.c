@@ -12,6 +12,8 @@ static const struct route *const tables[] = {
     output_routes,
     approval_routes,
     approve_routes,
+    /* search/ */
+    search_routes,
     /* rounds/ */
     round_read_routes,
     round_change_routes,

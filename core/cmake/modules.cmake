@@ -4,6 +4,8 @@ set(chronos_cold_sources
   "api/(access|calls|cluster|cron|hosts|monitoring|openapi|resources|rounds|runs)/"
   "api/jobs/(audit|backfill|delegate|explain|finished|overview|ping|replay|schedules|upcoming|versions)"
   "daemon/(crash|daemon|drill|job_review|main|options|plugins|references|reload|service|shutdown|start|store|twin|warnings|zone)"
+  "api/search/"
+  "search/(part|search|stream|targets)"
   "execute/(crash_notes|message)"
   "job/(advice|autonomous|calls|field_errors|notifier|ping|reference_users|resource)"
   "run/(copies|drain|instances|node_sandbox|reattach|strikes|trial)"

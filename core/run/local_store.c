@@ -272,6 +272,13 @@ static enum status read_chunks(struct local_store *local, struct store_txn *txn,
 enum status local_read_output(struct local_store *local, const struct local_key *key, uint64_t offset, size_t max,
                               struct buffer *out, uint64_t *ret_kept, struct error *err)
 {
+    bool is_cut;
+    return local_read_kept_part(local, key, offset, max, out, ret_kept, &is_cut, err);
+}
+
+enum status local_read_kept_part(struct local_store *local, const struct local_key *key, uint64_t offset, size_t max,
+                                 struct buffer *out, uint64_t *ret_kept, bool *ret_is_cut, struct error *err)
+{
     struct store_txn txn = {0};
     struct output_header header = {0};
     struct bytes row;
@@ -284,8 +291,10 @@ enum status local_read_output(struct local_store *local, const struct local_key 
     if (status == STATUS_OK)
         status = read_chunks(local, &txn, key, &header, offset, max, out, err);
     store_abort(&txn);
-    if (status == STATUS_OK)
+    if (status == STATUS_OK) {
         *ret_kept = header.kept;
+        *ret_is_cut = header.kept < header.total;
+    }
     return status;
 }
 

@@ -65,6 +65,10 @@ must_use enum status local_sync(struct local_store *local, struct error *err);
 /* As runner_output; appends to `out`. NOT_FOUND leaves err unchanged. */
 must_use enum status local_read_output(struct local_store *local, const struct local_key *key, uint64_t offset,
                                        size_t max, struct buffer *out, uint64_t *ret_kept, struct error *err);
+/* The same. *ret_is_cut: the middle of the output was not kept. */
+must_use enum status local_read_kept_part(struct local_store *local, const struct local_key *key, uint64_t offset,
+                                          size_t max, struct buffer *out, uint64_t *ret_kept, bool *ret_is_cut,
+                                          struct error *err);
 /* Appends the marks to `out`. NOT_FOUND leaves err unchanged. */
 must_use enum status local_read_marks(struct local_store *local, const struct local_key *key, struct buffer *out,
                                       struct error *err);

@@ -290,7 +290,7 @@ def runs(c, admin):
         c.get(path, f"{path}/output?limit=4194304", f"{path}/output?format=lines&after=400000", f"{path}/output?follow=true")
         c.ask("POST", f"{path}/cancel", status=(409,))
     c.node.ended(c.ask("POST", f"executions/{run}/replay").json["id"])
-    c.get("approvals?limit=1000")
+    c.get("approvals?limit=1000", "search?q=y&limit=100000", "search?q=absent&ignore_case=true&tag.team=a")
     for action in ("approve", "refuse"):
         c.ask("POST", f"executions/{run}/{action}", {"comment": "x" * LIMITS["APPROVAL_COMMENT_MAX"]}, status=(409,))
     c.node.ended(c.ask("POST", "jobs/large-0/trigger", {"config": large_config("z"), "force": True}).json["id"])

@@ -6,6 +6,7 @@
 #include "api/request/answer.h"
 #include "api/request/consistent_read.h"
 #include "api/request/operation.h"
+#include "api/search/search.h"
 #include "state/level.h"
 
 enum {
@@ -257,6 +258,10 @@ void api_passed(void *arg, uint64_t node, uint64_t id, struct bytes message)
 {
     struct api *api = arg;
     struct passed_request request;
+    if (*(const uint8_t *)message.data == SEARCH_PART_MARK) {
+        search_part_serve(api, node, id, message);
+        return;
+    }
     struct passed *passed = malloc(sizeof *passed);
     if (api->server == NULL || passed == NULL) {
         free(passed);

@@ -472,6 +472,23 @@ routes:
     "200": ExecutionPage text/csv
     sends: X-Chronos-Next-Cursor
     refuses: 404
+  GET /api/v1/search:
+    id: searchOutput
+    summary: Lines of output with a text, newest run first, as server-sent events; each has a SearchMatch, SearchProgress or SearchEnd
+    query:
+      q!: text 1..SEARCH_TEXT_MAX - plain text
+      ignore_case: boolean - of A to Z
+      since: time - scheduled_time at or after it
+      until: time - scheduled_time before it
+      job: text - id or name
+      tag.KEY: map of text - value of a current tag of the job
+      node: text
+      host: text
+      status: text - several with commas
+      limit: integer 1..SEARCH_MATCHES_MAX - matches; default 200
+      per_output: integer 1..SEARCH_MATCHES_MAX - matches of one attempt
+    "200": text/event-stream
+    refuses: 404
   GET /api/v1/executions/{execution}:
     id: getExecution
     summary: Read a run
@@ -2213,6 +2230,40 @@ types:
     due: integer
 
   # --- events ---
+  SearchMatch:
+    type: only match
+    execution_id: ExecutionId
+    job_id: text
+    job_name: text
+    node: text or null
+    host: text or null
+    attempt: integer 0..
+    status: text
+    time: time - scheduled_time
+    line: integer 1..
+    text: text
+    match_start: integer 0.. - in code points of text
+    match_length: integer 0..
+  SearchProgress:
+    type: only progress
+    runs: integer 0..
+    outputs: integer 0..
+    bytes: integer 0..
+    matches: integer 0..
+    time: time or null
+  SearchEnd:
+    type: only end
+    runs: integer 0..
+    outputs: integer 0..
+    bytes: integer 0..
+    matches: integer 0..
+    gaps: list of SearchGap - what was not searched
+    complete: boolean
+  SearchGap:
+    reason: limit|per_output|deleted|cut|error|node_away|upgrade
+    node: text or null
+    outputs: integer 0..
+    message: text
   JobEvent:
     topic: only job
     change: created|changed|deleted

@@ -118,6 +118,8 @@ static const struct {
               LIMIT(PASSWORD_MAX),
               LIMIT(PAUSE_JOBS_MAX),
               LIMIT(PAUSE_REASON_MAX),
+              LIMIT(SEARCH_MATCHES_MAX),
+              LIMIT(SEARCH_TEXT_MAX),
               LIMIT(TOKEN_NAME_MAX),
               LIMIT(UPCOMING_COUNT_MAX)};
 

@@ -29,6 +29,7 @@ struct scan {
     void (*discard)(void *data); /* NULL: the data is the operation's */
     struct operation *operation; /* NULL: the scan sends the answer */
     scan_done done;
+    bool is_quiet; /* see scan_quietly */
     struct buffer out;
     struct error err;
     enum status status;
@@ -73,7 +74,7 @@ static void on_scanned(uv_work_t *work, int cancelled)
     cluster_state_release(api->config.cluster, scan->state);
     if (scan->operation != NULL && api->server != NULL)
         scan->done(scan->operation, scan->status, &scan->err);
-    else if (scan->operation != NULL) /* closed in the meantime: api_free discards the operation */
+    else if (scan->operation != NULL || scan->is_quiet) /* closed in the meantime: api_free discards the operation */
         ;
     else if (scan->status == STATUS_OK && scan->finish != NULL)
         finish_scan(scan);
@@ -137,6 +138,20 @@ void scan_for(struct operation *operation, scan_read read, scan_done done)
     scan->read = read;
     scan->done = done;
     queue_scan(api, scan);
+}
+
+bool scan_quietly(struct api *api, scan_read read, void *data, void (*done)(void *data))
+{
+    const bool has_place = api->server != NULL && api->pending->scans_queued_count < SCANS_QUEUED_MAX;
+    struct scan *scan = has_place ? calloc(1, sizeof *scan) : NULL;
+    if (scan == NULL)
+        return false;
+    scan->is_quiet = true;
+    scan->read = read;
+    scan->data = data;
+    scan->discard = done;
+    queue_scan(api, scan);
+    return true;
 }
 
 void scan_start_finish(struct api *api, const struct http_request *request, scan_read read, scan_finish finish,

@@ -25,4 +25,8 @@ void scan_start_slices(struct api *api, const struct http_request *request, scan
 typedef void (*scan_done)(struct operation *operation, enum status status, const struct error *err);
 void scan_for(struct operation *operation, scan_read read, scan_done done);
 
+/* For work that answers no request by itself: `read` writes into its data. `done` runs once on the loop, also if `read`
+ * could not run. False: too many scans wait, or the API is closed; neither is called. */
+must_use bool scan_quietly(struct api *api, scan_read read, void *data, void (*done)(void *data));
+
 #endif

@@ -79,5 +79,6 @@ extern const struct flag wide_flags[]; /* only --wide */
 
 /* approvals.c */
 extern const struct command command_run_approvals, command_run_approve, command_run_refuse;
+extern const struct command command_search;
 
 #endif

@@ -1,0 +1,237 @@
+/* search: the lines of output that contain a text. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/id.h"
+#include "base/json.h"
+#include "base/limits.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/executions.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/terminal/show.h"
+#include "ctl/terminal/text.h"
+
+enum { UNREAD_MAX = 1 << 20 };
+
+struct printer {
+    struct invocation *invocation;
+    struct buffer unread;
+    char run[ID_TEXT_SIZE], host[HOST_NAME_BYTES_MAX + 1]; /* of the last match, as `attempt` */
+    int64_t attempt;
+    cJSON *end; /* the last item */
+    int code;
+};
+
+static const char *text_of(const cJSON *item, const char *name)
+{
+    const char *text = member_string(item, name);
+    return text != NULL ? text : "";
+}
+
+static void append_styled(struct invocation *invocation, enum cell_style style, const char *text, size_t size)
+{
+    struct buffer safe;
+    buffer_init(&safe, UNREAD_MAX);
+    text_append_safe(&safe, text, size, TEXT_ONE_LINE);
+    if (safe.size > 0)
+        style_append(&invocation->out, style, invocation->colour, safe.data, safe.size);
+    buffer_deinit(&safe);
+}
+
+static void append_named(struct invocation *invocation, enum cell_style style, const cJSON *item, const char *name,
+                         const char *behind)
+{
+    append_styled(invocation, style, text_of(item, name), strlen(text_of(item, name)));
+    buffer_append_string(&invocation->out, behind);
+}
+
+static void append_heading(struct invocation *invocation, const cJSON *match)
+{
+    char ago[RELATIVE_TEXT_SIZE] = "";
+    int64_t time_ms;
+    if (member_time(match, "time", &time_ms))
+        show_relative(time_ms, invocation->now_ms, ago);
+    append_named(invocation, CELL_PLAIN, match, "job_name", member_string(match, "host") != NULL ? " on " : "");
+    append_named(invocation, CELL_PLAIN, match, "host", "  ");
+    append_named(invocation, show_status_style(text_of(match, "status")), match, "status", "  ");
+    buffer_appendf(&invocation->out, "%s  ", ago);
+    append_named(invocation, CELL_FAINT, match, "execution_id", "");
+    if (member_int(match, "attempt", 0) > 1)
+        buffer_appendf(&invocation->out, "  attempt %" PRId64, member_int(match, "attempt", 0));
+    buffer_append_char(&invocation->out, '\n');
+}
+
+static const char *skip_points(const char *text, int64_t count)
+{
+    for (; count > 0 && *text != '\0'; count--)
+        for (text++; ((unsigned char)*text & 0xc0) == 0x80;)
+            text++;
+    return text;
+}
+
+static void append_line(struct invocation *invocation, const cJSON *match)
+{
+    const char *text = text_of(match, "text"), *hit = skip_points(text, member_int(match, "match_start", 0));
+    const char *behind = skip_points(hit, member_int(match, "match_length", 0));
+    buffer_appendf(&invocation->out, "%6" PRId64 ": ", member_int(match, "line", 0));
+    append_styled(invocation, CELL_PLAIN, text, (size_t)(hit - text));
+    append_styled(invocation, CELL_BAD, hit, (size_t)(behind - hit));
+    append_styled(invocation, CELL_PLAIN, behind, strlen(behind));
+    buffer_append_char(&invocation->out, '\n');
+}
+
+static void print_match(struct printer *printer, const cJSON *match)
+{
+    struct invocation *invocation = printer->invocation;
+    const bool is_new_run = strcmp(printer->run, text_of(match, "execution_id")) != 0;
+    if (invocation->format == FORMAT_NAME) {
+        if (is_new_run)
+            append_named(invocation, CELL_PLAIN, match, "execution_id", "\n");
+    } else if (invocation->format == FORMAT_JSON) {
+        json_print(&invocation->out, match);
+        buffer_append_char(&invocation->out, '\n');
+    } else if (invocation->format == FORMAT_YAML) {
+        buffer_append_string(&invocation->out, "---\n");
+        printer->code = invocation_show(invocation, match);
+    } else {
+        if (is_new_run || strcmp(printer->host, text_of(match, "host")) != 0 ||
+            printer->attempt != member_int(match, "attempt", 0))
+            append_heading(invocation, match);
+        append_line(invocation, match);
+    }
+    (void)snprintf(printer->run, sizeof printer->run, "%s", text_of(match, "execution_id")); /* only compared */
+    (void)snprintf(printer->host, sizeof printer->host, "%s", text_of(match, "host"));
+    printer->attempt = member_int(match, "attempt", 0);
+}
+
+static void take_line(struct printer *printer, const char *line, size_t size)
+{
+    static const char prefix[] = "data: ";
+    if (size <= strlen(prefix) || memcmp(line, prefix, strlen(prefix)) != 0)
+        return;
+    cJSON *item = cJSON_ParseWithLength(line + strlen(prefix), size - strlen(prefix));
+    if (member_is(item, "type", "match"))
+        print_match(printer, item);
+    if (member_is(item, "type", "end") && printer->end == NULL)
+        printer->end = item;
+    else
+        cJSON_Delete(item);
+}
+
+static bool on_piece(void *arg, const char *data, size_t size)
+{
+    struct printer *printer = arg;
+    struct buffer *unread = &printer->unread;
+    size_t taken = 0;
+    buffer_append(unread, data, size);
+    while (taken < unread->size && printer->code == EXIT_CODE_OK) {
+        const char *line = unread->data + taken, *end = memchr(line, '\n', unread->size - taken);
+        if (end == NULL)
+            break;
+        take_line(printer, line, (size_t)(end - line));
+        taken += (size_t)(end - line) + 1;
+    }
+    if (taken > 0)
+        buffer_consume(unread, taken);
+    if (printer->code == EXIT_CODE_OK)
+        printer->code = invocation_print(printer->invocation);
+    return printer->code == EXIT_CODE_OK && unread->failed == STATUS_OK;
+}
+
+/* Without a match, a node that did not search makes the command fail: another try may find something. */
+static int conclude(const cJSON *end)
+{
+    const int64_t runs = member_int(end, "runs", 0);
+    const bool has_matches = member_int(end, "matches", 0) > 0;
+    const cJSON *gap;
+    bool has_failed = false;
+    if (end == NULL) {
+        complain(NULL, "the server ended the search before it was complete");
+        return EXIT_CODE_REFUSED;
+    }
+    if (!has_matches)
+        complain(NULL, "no match in the output of %" PRId64 " run%s", runs, runs == 1 ? "" : "s");
+    cJSON_ArrayForEach(gap, cJSON_GetObjectItemCaseSensitive(end, "gaps")) {
+        complain(NULL, "%s%s", text_of(gap, "message"), member_is(gap, "reason", "limit") ? " Raise --limit." : "");
+        has_failed |= member_string(gap, "node") != NULL || member_is(gap, "reason", "error");
+    }
+    return has_matches ? EXIT_CODE_OK : has_failed ? EXIT_CODE_REFUSED : EXIT_CODE_NOT_FOUND;
+}
+
+static int search_path(struct invocation *invocation, struct buffer *path)
+{
+    static const char *const same[][2] = {{"job", "job"},       {"host", "host"},   {"node", "node"},
+                                          {"status", "status"}, {"limit", "limit"}, {"max-count", "per_output"}};
+    const struct arguments *arguments = &invocation->arguments;
+    int64_t since_ms = INT64_MIN, until_ms = INT64_MAX;
+    api_path(path, "search", NULL, NULL);
+    query_append(path, "q", arguments->operands[0]);
+    for (size_t i = 0; i < sizeof same / sizeof *same; i++)
+        if (arguments_has(arguments, same[i][0]))
+            query_append(path, same[i][1], arguments_text(arguments, same[i][0]));
+    if (arguments_switch(arguments, "ignore-case", false))
+        query_append(path, "ignore_case", "true");
+    int code = append_tag_filters(invocation, path);
+    if (code == EXIT_CODE_OK)
+        code = append_time_filter(invocation, "since", path, &since_ms);
+    if (code == EXIT_CODE_OK)
+        code = append_time_filter(invocation, "until", path, &until_ms);
+    if (code == EXIT_CODE_OK && since_ms > until_ms)
+        code = complain_usage("--since is later than --until");
+    return code == EXIT_CODE_OK && path->failed != STATUS_OK ? complain_usage("the text is too long") : code;
+}
+
+static int run_search(struct invocation *invocation)
+{
+    struct printer printer = {.invocation = invocation};
+    struct response response = {.status = 0};
+    struct buffer path;
+    buffer_init(&printer.unread, UNREAD_MAX);
+    int code = search_path(invocation, &path);
+    const struct request request = {
+        .method = "GET", .path = path.data, .accept = "text/event-stream", .piece = on_piece, .piece_arg = &printer};
+    if (code == EXIT_CODE_OK)
+        code = rest_call(invocation, NULL, &request, &response);
+    if (code == EXIT_CODE_OK) {
+        response_deinit(&response);
+        code = printer.code != EXIT_CODE_OK ? printer.code : conclude(printer.end);
+    }
+    cJSON_Delete(printer.end);
+    buffer_deinit(&printer.unread);
+    buffer_deinit(&path);
+    return code;
+}
+
+static const struct flag search_flags[] = {
+    {"ignore-case", 'i', FLAG_SWITCH, NULL, "treat A to Z like a to z"},
+    {"since", 0, FLAG_TEXT, "TIME",
+     "runs due at this time or later: yesterday, \"monday 06:00\", or 2h for two hours ago"},
+    {"until", 0, FLAG_TEXT, "TIME", "runs due before this time"},
+    {"job", 'j', FLAG_TEXT, "JOB", "only runs of this job"},
+    {"tag", 0, FLAG_LIST, "KEY=VALUE", "only jobs with this tag; repeat it for several"},
+    {"host", 0, FLAG_TEXT, "HOST", "only output of this host"},
+    {"node", 0, FLAG_TEXT, "NODE", "only attempts of this node"},
+    {"status", 0, FLAG_TEXT, "STATUS[,STATUS...]", "only runs with one of these statuses"},
+    {"limit", 0, FLAG_NUMBER, "N", "stop after N matches (default 200)"},
+    {"max-count", 'm', FLAG_NUMBER, "N", "show at most N matches of each output"},
+    END_OF_FLAGS,
+};
+
+const struct command command_search = {
+    .name = "search",
+    .operands = "TEXT",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = search_flags,
+    .run = run_search,
+    .summary = "Find a text in the output of runs, the newest first",
+    .details =
+        "TEXT is plain text, not a pattern. Standard error names what could not be searched. Without a match, the\n"
+        "exit code is 5, or 1 if a node did not search. -o json prints one line for each match, -o name the runs.\n"
+        "\n"
+        "Examples:\n"
+        "  chronosctl search 'No space left'\n"
+        "  chronosctl search -i timeout --since yesterday --tag team=billing\n"
+        "  chronosctl search --job backup --host db-1 -- --force\n",
+};
