@@ -4,6 +4,7 @@ import os
 import shutil
 import signal
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -151,6 +152,24 @@ class OneNode(DetachCase):
         refused.remove("refuse")
         self.finish(node, refused)
 
+    def check_expectations(self, node):
+        """They cover the whole attempt, also the part before the attach."""
+        whole = Work(self, node, "whole", expect={"min_duration": "500ms", "output_contains": ["begun", "saved"]})
+        lost = Work(self, node, "lost-log", expect={"output_lacks": "ERROR"}, retry_policy={"max_attempts": 1})
+        lost.called("committed")
+        lost.put("result", "0 log_lost")
+        run = node.ended(lost.run)
+        self.assertEqual((run["status"], run["cause"], run["output_lost"]), ("failed", "expectation", True))
+        whole.called("committed")
+        began = instant(node.execution(whole.run)["started_at"])
+        self.assertEqual(node.stop(), 0)
+        whole.put("output", "saved\n")
+        whole.put("result", "0")
+        wait_for(lambda: time.time() > began + 0.5, "min_duration to pass")
+        node.start()
+        run = node.ended(whole.run)
+        self.assertEqual((run["status"], run["error"]), ("success", None))
+
     def check_crash_of_process(self, node):
         work = Work(self, node, "crash")
         work.called("committed")
@@ -172,6 +191,7 @@ class OneNode(DetachCase):
         node = self.start("in_process")
         self.check_results(node)
         self.check_stop(node)
+        self.check_expectations(node)
         self.assertEqual(node.stop(), 0)
 
     def test_it_is_refused_below_feature_level_3(self):

@@ -1,6 +1,9 @@
 # ctest: once
 """The job field `expect`, and the usage of runs, on a node and on hosts."""
+import contextlib
+import http.server
 import sys
+import threading
 import unittest
 
 from ctl import CtlCase
@@ -19,18 +22,29 @@ a = bytes([1]) * {40 * MIB}
 while time.process_time() < 0.05: pass"; true'; echo done"""
 
 
+class Endless(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response(200)
+        self.end_headers()
+        with contextlib.suppress(ConnectionError):
+            while True:
+                self.wfile.write(b"." * MIB)
+
+    def log_message(self, *_):
+        pass
+
+
 class Expect(CtlCase):
     @classmethod
     def setUpClass(cls):
-        cls.node = Node(config=f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\n').start()
+        cls.node = cls.enterClassContext(Node(config=f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\n'))
         cls.server = f"127.0.0.1:{cls.node.port}"
-        cls.fleet = Fleet(cls.node)
+        cls.fleet = cls.enterClassContext(Fleet(cls.node))
         cls.fleet.add("web-1", "web-2")
 
     @classmethod
     def tearDownClass(cls):
-        cls.fleet.close()
-        super().tearDownClass()
+        pass
 
     def send(self, name, **fields):
         document = {"name": name, "schedule": "@manually", "command": "true", "retry_policy": {"max_attempts": 1}, **fields}
@@ -137,6 +151,14 @@ class Expect(CtlCase):
         webhook = {"url": f"http://{self.server}/health", "method": "GET"}
         run = self.run_once("hook", None, webhook=webhook, expect={"output_contains": "saved"})
         self.assertEqual([run.get(key) for key in ("status", "status_code", "error", "usage")], ["failed", 200, MISSING, None])
+
+    def test_an_answer_that_is_not_read_to_its_end_proves_no_absence(self):
+        with http.server.HTTPServer(("127.0.0.1", 0), Endless) as server:
+            threading.Thread(target=server.handle_request, daemon=True).start()
+            webhook = {"url": f"http://127.0.0.1:{server.server_port}/", "method": "GET"}
+            run = self.run_once("endless", None, webhook=webhook, expect={"output_lacks": "ERROR"})
+        self.assertEqual((run["status"], run["output_lost"]), ("failed", True))
+        self.assertIn("a part of the output is lost", run["error"])
 
 
 if __name__ == "__main__":

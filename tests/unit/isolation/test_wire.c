@@ -149,7 +149,9 @@ static void test_result(void **state)
                                           .status_code = 503,
                                           .retry = CHRONOS_RETRY_NO,
                                           .retry_after_ms = INT64_C(1) << 40,
-                                          .message = "why"};
+                                          .message = "why",
+                                          .cpu_ns = UINT64_C(1) << 41,
+                                          .peak_memory_bytes = UINT64_C(1) << 42};
     (void)state;
     wire_put_result(&frame, &result);
     struct reader reader = body();
@@ -161,6 +163,8 @@ static void test_result(void **state)
     assert_int_equal(read.status_code, 503);
     assert_int_equal(read.retry, CHRONOS_RETRY_NO);
     assert_int_equal(read.retry_after_ms, result.retry_after_ms);
+    assert_int_equal(read.cpu_ns, result.cpu_ns);
+    assert_int_equal(read.peak_memory_bytes, result.peak_memory_bytes);
     assert_string_equal(read.message, "why");
 }
 
