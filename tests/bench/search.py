@@ -16,6 +16,7 @@ from harness import Node  # noqa: E402
 
 MIB, AT_ONCE, ROUNDS = 1 << 20, 8, 5
 WORDS = "copied checked skipped table index file row batch upload request retry connection to from of in the error warning done".split()
+CONFIG = "output: {captured_bytes: 64MiB}\nstorage: {executions_per_job: 1000000}\nexecutors: {shell: {}}\n"
 NEEDLE = "No space left on device"
 CASES = (("rare", NEEDLE, False), ("short", "zq", False), ("common_letters", "error in the tablet", False), ("ignore_case", NEEDLE.upper(), True))
 
@@ -73,7 +74,7 @@ def main():
     parser.add_argument("--output-kib", type=int, default=1024, help="of one output")
     options = parser.parse_args()
     text = log_text(options.output_kib * 1024)
-    with tempfile.TemporaryDirectory() as folder, Node(config="output: {captured_bytes: 64MiB}\nexecutors: {shell: {}}\n") as node:
+    with tempfile.TemporaryDirectory() as folder, Node(config=CONFIG) as node:
         paths = [Path(folder, str(i)) for i in range(options.mib * MIB // len(text))]
         for path in paths:
             path.write_bytes(text)

@@ -148,6 +148,7 @@ class SearchTest(TestCase):
 
 class ClusterTest(TestCase):
     def start(self, cluster):
+        wait_for(lambda: all(node["capacity"] for node in cluster.leader().get("/api/v1/cluster/nodes").json["nodes"]), "all nodes to take runs")
         cluster.leader().create(name="everywhere", schedule="@manually", command=f"echo first; {LONG}", placement={"all": True})
         cluster.leader().trigger("everywhere")
         for node in cluster.nodes:
