@@ -13,6 +13,7 @@ static const struct flag global_flags[] = {
      "client certificate and key, PEM, if the server needs one (default: $CHRONOSCTL_CERT_FILE)"},
     {"token-file", 0, FLAG_TEXT, "FILE", "file with the token to send (default: the token in $CHRONOS_TOKEN)"},
     {"output", 'o', FLAG_TEXT, "FORMAT", "table (default), json, yaml or name; run list also has csv"},
+    {"watch", 'w', FLAG_SWITCH, NULL, "with list, get, status and the like: show it again at each change"},
     {"request-timeout", 0, FLAG_DURATION, "DURATION", "timeout for one request, including retries (default 30s)"},
     {"no-color", 0, FLAG_SWITCH, NULL, "print without colours, as with $NO_COLOR"},
     {"help", 'h', FLAG_SWITCH, NULL, "print help with examples"},
@@ -23,7 +24,9 @@ const struct flag wide_flags[] = {WIDE_FLAG, END_OF_FLAGS};
 
 static const struct group groups[] = {
     {"job", {"jobs"}, "Jobs and their schedules. JOB is a name, an id, or a prefix of an id."},
-    {"run", {"runs", "execution", "executions", "exec"}, "Runs of jobs. RUN is an id or a prefix of one."},
+    {"run",
+     {"runs", "execution", "executions", "exec"},
+     "Runs of jobs. RUN is an id, a prefix of one, or a job for its newest run."},
     {"round",
      {"rounds"},
      "Passes through pipelines. ROUND is the id of one of its runs, or a job for its newest round."},
@@ -54,7 +57,7 @@ static const struct group groups[] = {
 static const struct command *const commands[] = {
     &command_job_list, &command_job_get, &command_job_create, &command_job_update, &command_job_edit,
         &command_job_apply, &command_job_check, &command_job_export, &command_job_import, &command_job_delete,
-        &command_job_trigger, &command_job_enable, &command_job_disable, &command_job_renew_ping_url,
+        &command_job_trigger, &command_job_logs, &command_job_enable, &command_job_disable, &command_job_renew_ping_url,
         &command_job_upcoming, &command_job_missed, &command_job_explain, &command_job_backfill, &command_job_hosts,
         &command_job_versions, &command_job_diff, &command_job_rollback, &command_job_validate_schedule,
     &command_run_list, &command_run_get, &command_run_output, &command_run_cancel,
@@ -99,7 +102,7 @@ static const struct command *const old_commands[] = {&command_cluster_nodes, &co
 static const struct old_flag old_flags[] = {
     {global_flags, "timeout", "request-timeout"},  {job_flags, "timeout", "run-timeout"},
     {job_flags, "retries", "max-attempts"},        {job_update_flags, "timeout", "run-timeout"},
-    {job_update_flags, "retries", "max-attempts"},
+    {job_update_flags, "retries", "max-attempts"}, {job_list_flags, "status", "last-status"},
 };
 
 const struct command_set chronosctl_commands = {
@@ -117,7 +120,7 @@ const struct command_set chronosctl_commands = {
                 "Examples:\n"
                 "  chronosctl job create --name hello --schedule '* * * * *' --command 'echo hello'\n"
                 "  chronosctl job list\n"
-                "  chronosctl run list --job hello\n"
+                "  chronosctl job logs hello\n"
                 "  chronosctl --server 10.0.0.1:8080,10.0.0.2:8080 job trigger hello --wait\n"
                 "\n"
                 "Exit codes: 0 done, 1 refused by the server or failed, 2 wrong usage, 3 no server reached,\n"

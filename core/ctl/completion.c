@@ -133,7 +133,7 @@ static void append_cases(struct buffer *out, const struct command_set *set)
         append_flag_words(out, command->flags);
         append_flag_words(out, set->global_flags);
         buffer_appendf(out, "'%s ;;\n",
-                       strncmp(command->operands, "JOB", 3) == 0        ? " names=job"
+                       arguments_take_job_first(command)                ? " names=job"
                        : strncmp(command->operands, "HOST", 4) == 0     ? " names=host"
                        : strncmp(command->operands, "[CONTEXT", 8) == 0 ? " names=context"
                                                                         : "");

@@ -12,6 +12,7 @@
 #include "ctl/client/token_file.h"
 #include "ctl/commands/commands.h"
 #include "ctl/terminal/show.h"
+#include "ctl/commands/live/live.h"
 
 enum { TIMEOUT_MS = 30000, VERSION_TIMEOUT_MS = 3000 };
 
@@ -162,7 +163,8 @@ static int run(struct invocation *invocation)
     invocation->context = &context;
     invocation->colour = wants_colour(invocation);
     bool is_set = give_files(invocation, &err) == STATUS_OK && give_token(invocation, &err) == STATUS_OK;
-    int code = is_set ? arguments->command->run(invocation) : complain_usage("%s", err.message);
+    const bool watches = arguments_switch(arguments, "watch", false) && arguments->command != &command_top;
+    int code = is_set ? (watches ? watch_run : arguments->command->run)(invocation) : complain_usage("%s", err.message);
     client_free(invocation->client);
     return code;
 }

@@ -87,9 +87,9 @@ class Jobs(CtlCase):
     def test_hints_are_for_the_command_line(self):
         self.node.create(name="x", schedule="@daily", command="true")
         for words, code, message in ((["job", "get", "y"], NOT_FOUND, "chronosctl job list shows all"),
-                                     (["job", "upcoming", "x", "--count", "5000"], REFUSED, ": --count is a number"),
-                                     (["job", "upcoming", "x", "--from", "now"], REFUSED, ": --from is an RFC 3339 time"),
-                                     (["execution", "list", "--status", "ok"], REFUSED, ": --status is one of"),
+                                     (["job", "upcoming", "x", "--count", "5000"], USAGE, ": --count is a number"),
+                                     (["job", "upcoming", "x", "--from", "now"], USAGE, ": --from is an RFC 3339 time"),
+                                     (["execution", "list", "--status", "ok"], USAGE, ": --status is one of"),
                                      (["execution", "list", "--since", "1h", "--until", "2h"], USAGE, "later than --until"),
                                      (["execution", "output", "x"], NOT_FOUND, "chronosctl run list")):
             with self.subTest(words=words):
@@ -310,7 +310,7 @@ class Executions(CtlCase):
         most = 64 * 1024  # WAIT_OUTPUT_MAX
         self.node.create(name="x", schedule="@manually", command="true")
         self.assertEqual(printed("true"), "")
-        self.assertEqual(printed(r"printf 'a\tb\n\033[2J'"), "a\tb\n\\x1b[2J\n")
+        self.assertEqual(printed(r"printf 'a\tb\n\033[2J'"), "a\tb\n")
         self.assertEqual(printed(f"yes | head -c {most}"), "y\n" * (most // 2))
         long = printed(f"echo first; yes | head -c {most}; echo last")
         self.assertRegex(long, r"(?s)^first\n.*\nlast\nthe output is shortened; see chronosctl run output exec_\w+\n$")
@@ -359,7 +359,7 @@ class Executions(CtlCase):
         self.assertEqual(self.ctl("execution", "output", run, "--attempt", "2", code=REFUSED),
                          ("", "chronosctl: there is no attempt 2: the newest is 1\n"))
         self.assertIn(b"\x1b[31m", want)
-        self.assertIn("\\x1b[31mred", self.out("execution", "get", run))  # a NUL must not stop it either
+        self.assertIn("\nred", self.out("execution", "get", run))  # a NUL must not stop it either
 
     def test_output_that_was_not_kept_is_mentioned(self):
         self.node.create(name="x", schedule="@manually", command="seq 1 1000000")
@@ -419,7 +419,7 @@ class Executions(CtlCase):
                          description="\x1b[31m\u202e")
         run = self.out("job", "trigger", "x", "--wait", "-o", "name").strip()
         written = self.on_a_terminal("execution", "output", run)
-        self.assertEqual(written.replace(b"\r\n", b"\n"), rb"a\x1b[2J\x1b]0;title\x07" + b"\tb\n")
+        self.assertEqual(written.replace(b"\r\n", b"\n"), b"a\tb\n")
         for words in (["execution", "get", run], ["execution", "get", run, "-o", "json"], ["job", "get", "x"],
                       ["job", "get", "x", "-o", "yaml"], ["job", "get", "x", "-o", "json"], ["job", "list"]):
             for line in (self.on_a_terminal(*words, environment={"NO_COLOR": "1"})).splitlines():

@@ -279,11 +279,11 @@ class Audit(CtlCase):
         self.node.create(name="nightly", description="Copies the data of all shops to the archive", schedule="@daily",
                          command="/opt/copy --all")
         out, err = self.ctl("audit", "list", "--job", "nightly")
-        self.assertRegex(out, r'job\.create +job nightly +\{"config":\{"command":"/opt/copy --all"\},"schedule":"@daily"')
+        self.assertRegex(out, r'job\.create +job nightly +config/command: /opt/copy --all; schedule: @daily')
         self.assertEqual(err, "")
 
     def test_what_does_not_exist(self):
-        err = self.err("audit", "list", "--action", "job.updat", code=REFUSED)
+        err = self.err("audit", "list", "--action", "job.updat", code=USAGE)
         self.assertEqual(err, 'chronosctl: --action: there is no "job.updat"; did you mean "job.update"?\n')
         self.assertIn('no change of the job "nope" was found', self.ctl("audit", "list", "--job", "nope")[1])
         self.assertEqual(self.ctl("audit", "list", "--job", "nope", "-o", "json")[1], "")

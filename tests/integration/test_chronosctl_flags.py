@@ -97,7 +97,7 @@ class Lists(CtlCase):
         run = self.out("job", "trigger", "by-hand", "-o", "name")
         self.assertEqual(self.out("execution", "list", "--job", "by-hand", "--trigger", "manual", "-o", "name"), run)
         self.assertEqual(self.out("execution", "list", "--job", "by-hand", "--trigger", "schedule", "-o", "name"), "")
-        self.assertIn("--trigger is one of schedule, manual, catchup, ", self.err("execution", "list", "--trigger", "x", code=REFUSED))
+        self.assertIn("--trigger is one of schedule, manual, catchup, ", self.err("execution", "list", "--trigger", "x", code=USAGE))
 
     def test_executors(self):
         self.assertEqual(self.out("executor", "list", "-o", "name").split(), ["shell", "http"])

@@ -91,7 +91,7 @@ class HostsTest(CtlCase):
         self.assertRegex(self.out("run", "list"), r" host-run-uptime-[0-9a-f]{12} ")
         self.assertRegex(json.loads(self.out("host", "run", "web-07", "-o", "json", "--", "key=/secret true"))["job_name"], r"^host-run-[0-9a-f]{12}$")
         out, err = self.ctl("host", "run", "web-[06-08]", "--", f"if {ON_07}; then printf 'no\\033[2J\\n'; exit 3; fi", code=RUN_FAILED)
-        self.assertRegex(out, r"^web-\[06,08\] \(2 hosts\): success\nweb-07: failed, .* code 3\n  no\\x1b\[2J\n$")
+        self.assertRegex(out, r"^web-\[06,08\] \(2 hosts\): success\nweb-07: failed, .* code 3\n  no\n$")
         self.assertIn("3 hosts: 2 success, 1 failed", err)
         self.assertEqual(self.out("host", "run", "*", "-o", "name", "--", ON_07, code=RUN_FAILED), "web-07\n")
         run = json.loads(self.out("host", "run", "*", "-o", "json", "--", "seq 5000"))
@@ -106,7 +106,7 @@ class HostsTest(CtlCase):
 
     def test_a_terminal_gets_no_control_characters_of_a_host(self):
         shown = self.on_a_terminal("host", "run", "web-07", "--", r"printf '\033]0;title\007'")
-        self.assertTrue(shown.endswith(b"\x1b[32mweb-07: success\x1b[0m\r\n  \\x1b]0;title\\x07\r\n"), shown)
+        self.assertTrue(shown.endswith(b"\x1b[32mweb-07: success\x1b[0m\r\n  \r\n"), shown)
 
     def test_host_run_within_a_scope(self):
         node, secret = Node(), "administrator-" + "0" * 32

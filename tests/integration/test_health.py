@@ -8,7 +8,7 @@ import subprocess
 import time
 import unittest
 
-from ctl import CTL, REFUSED, CtlCase
+from ctl import CTL, USAGE, CtlCase
 from harness import Node, Receiver, TestCase, wait_for
 from members import Cluster, write
 
@@ -85,7 +85,7 @@ class OneNode(CtlCase):
         self.assertEqual(names(self.node, f"health=ok,blocked&limit=1&cursor={cursor}"), ["good"])
         self.problem(self.node.get("/api/v1/jobs?health=failed"), 400, "MALFORMED", "failing")
         self.assertRegex(self.out("job", "list", "--health", "blocked"), r"\ANAME .* HEALTH\nafter +after bad .* blocked\n\Z")
-        self.assertIn("failing", self.err("job", "list", "--health", "failed", code=REFUSED))
+        self.assertIn("failing", self.err("job", "list", "--health", "failed", code=USAGE))
 
     def test_enabling_does_not_end_a_pause(self):
         self.create("covered", enabled=False)

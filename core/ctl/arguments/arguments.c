@@ -72,6 +72,14 @@ static const struct flag *flag_in(const struct command_set *set, const struct fl
     return NULL;
 }
 
+const struct flag *arguments_flag(const struct command *command, const char *name)
+{
+    for (const struct flag *flag = command->flags; flag != NULL && flag->name != NULL; flag++)
+        if (strcmp(flag->name, name) == 0)
+            return flag;
+    return NULL;
+}
+
 /* --- first pass: which command --- */
 
 static bool takes_next_word(const struct flag *flag, const char *value)
@@ -204,6 +212,14 @@ static enum status missing_value(const struct flag *flag, const char *found, str
                      flag->name, found);
 }
 
+static const struct flag job_operand = {"job", 'j', FLAG_TEXT, "JOB", NULL};
+
+bool arguments_take_job_first(const struct command *command)
+{
+    const char *first = command->operands + (command->operands[0] == '[');
+    return strncmp(first, "JOB", 3) == 0 || strncmp(first, "RUN", 3) == 0 || strncmp(first, "ROUND", 5) == 0;
+}
+
 static const struct flag *find_flag(const struct scan *scan, int at, const char **ret_value)
 {
     const char *word = scan->argv[at];
@@ -219,6 +235,8 @@ static enum status take_flag(const struct scan *scan, int *at, struct arguments 
 {
     const char *value, *word = scan->argv[*at];
     const struct flag *flag = find_flag(scan, *at, &value);
+    if (flag == NULL && arguments_take_job_first(scan->command) && flag_matches(&job_operand, word, &value))
+        flag = &job_operand;
     if (flag == NULL)
         return unknown_flag(scan, word, err);
     if (takes_next_word(flag, value)) {
@@ -229,7 +247,12 @@ static enum status take_flag(const struct scan *scan, int *at, struct arguments 
     }
     if (check_value(flag, value, err) != STATUS_OK)
         return err->code;
-    arguments->given[arguments->given_count++] = (struct given_flag){flag, value};
+    if (flag != &job_operand) {
+        arguments->given[arguments->given_count++] = (struct given_flag){flag, value};
+        return STATUS_OK;
+    }
+    memmove(arguments->operands + 1, arguments->operands, arguments->operand_count++ * sizeof *arguments->operands);
+    arguments->operands[0] = value;
     return STATUS_OK;
 }
 
@@ -309,6 +332,10 @@ enum status arguments_parse(const struct command_set *set, int argc, char **argv
                              ? error_set(err, STATUS_NO_MEMORY, "out of memory")
                          : scan.command == NULL ? without_command(&scan, &arguments, err)
                                                 : take_words(&scan, &arguments, err);
+    if (status == STATUS_OK && scan.command != NULL && scan.command->operands_max == 0 &&
+        arguments.operand_count == 1 && arguments_flag(scan.command, "job") != NULL &&
+        !arguments_has(&arguments, "job"))
+        arguments_take_operands(&arguments, "job");
     if (status == STATUS_OK && scan.command != NULL && !arguments.wants_help)
         status = check_operands(&scan, &arguments, err);
     if (status == STATUS_OK)

@@ -4,6 +4,9 @@
  * Flags may stand anywhere. If a flag before the command's words exists both as a global flag and as one of the
  * command, it is the global one (`chronosctl --timeout 5s job create --timeout 10m`). "--" ends the flags.
  *
+ * A job may be named in both ways: --job JOB stands for a first operand JOB, RUN or ROUND, and the reverse holds for a
+ * command without operands.
+ *
  * Older names of commands and flags still work, but help and completion do not show them. */
 #ifndef CHRONOS_CTL_ARGUMENTS_ARGUMENTS_H
 #define CHRONOS_CTL_ARGUMENTS_ARGUMENTS_H
@@ -102,6 +105,9 @@ void arguments_deinit(struct arguments *arguments);
  * such flag. At most ARGUMENTS_ADDED_MAX times. */
 void arguments_add(const struct command_set *set, struct arguments *arguments, const char *name, const char *value);
 
+/* The flag of the command with this name; NULL: it has none. */
+const struct flag *arguments_flag(const struct command *command, const char *name);
+bool arguments_take_job_first(const struct command *command); /* as its first operand */
 /* Takes the operands as further values of a flag of the command: a shell makes them of "-f *.yaml". */
 void arguments_take_operands(struct arguments *arguments, const char *name);
 

@@ -94,14 +94,17 @@ enum status lookup_in_subgroup(const struct command_set *set, const struct comma
 static const struct command *find_meant(const struct command_set *set, const struct group *group, const char *word)
 {
     static const char *const pairs[][2] = {
-        {"ls", "list"},           {"show", "get"},         {"show", "list"},     {"describe", "get"},
-        {"rm", "delete"},         {"remove", "delete"},    {"rm", "revoke"},     {"delete", "revoke"},
-        {"remove", "revoke"},     {"delete", "remove"},    {"add", "create"},    {"new", "create"},
-        {"add", "set"},           {"create", "set"},       {"add", "join"},      {"run", "trigger"},
-        {"start", "trigger"},     {"stop", "cancel"},      {"kill", "cancel"},   {"logs", "output"},
-        {"log", "output"},        {"why", "explain"},      {"next", "upcoming"}, {"set", "use"},
-        {"backup", "snapshot"},   {"rm", "remove"},        {"exec", "run"},      {"cordon", "drain"},
-        {"join", "token create"}, {"add", "token create"}, {"update", "edit"},
+        {"ls", "list"},           {"show", "get"},         {"show", "list"},        {"describe", "get"},
+        {"rm", "delete"},         {"remove", "delete"},    {"rm", "revoke"},        {"delete", "revoke"},
+        {"remove", "revoke"},     {"delete", "remove"},    {"add", "create"},       {"new", "create"},
+        {"add", "set"},           {"create", "set"},       {"add", "join"},         {"run", "trigger"},
+        {"start", "trigger"},     {"stop", "cancel"},      {"kill", "cancel"},      {"logs", "output"},
+        {"log", "output"},        {"why", "explain"},      {"next", "upcoming"},    {"set", "use"},
+        {"backup", "snapshot"},   {"rm", "remove"},        {"exec", "run"},         {"cordon", "drain"},
+        {"join", "token create"}, {"add", "token create"}, {"update", "edit"},      {"retry", "replay"},
+        {"repeat", "replay"},     {"rerun", "replay"},     {"restore", "rollback"}, {"revert", "rollback"},
+        {"run-now", "trigger"},   {"output", "logs"},      {"log", "logs"},         {"tail", "logs"},
+        {"retry", "resume"},      {"end", "delete"},
     };
     const struct command *command = lookup_command(set, group, word);
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs && command == NULL; i++)
@@ -128,6 +131,33 @@ static const struct command *find_in_groups(const struct command_set *set, const
     return found;
 }
 
+/* For words that mean a command of another group, or one of several. NULL: there is no hint. */
+static const char *find_hint(const char *group, const char *word)
+{
+    static const char resume[] =
+        "\"pause delete\" (ends a pause), \"job enable\" or \"round resume\" (repeats failed steps)";
+    static const char *const hints[][3] = {
+        {"", "resume", resume},
+        {"job", "resume", resume},
+        {"job", "unpause", "\"pause delete JOB\" or \"job enable\""},
+        {"job", "pause", "\"pause set JOB\" (for a time) or \"job disable\""},
+        {"", "logs", "\"job logs\" or \"run output\""},
+        {"", "grep", "\"search\""},
+        {"job", "history", "\"run list JOB\" (its runs) or \"job versions\" (its changes)"},
+        {"job", "runs", "\"run list JOB\""},
+        {"job", "cancel", "\"run cancel JOB\""},
+        {"job", "retry", "\"run replay JOB\""},
+        {"job", "replay", "\"run replay JOB\""},
+        {"job", "pipeline", "\"round get JOB\""},
+        {"", "pipeline", "\"round get JOB\""},
+        {"pause", "all", "\"pause set --all\" or \"pause set --for 1h\""},
+    };
+    for (size_t i = 0; i < sizeof hints / sizeof *hints; i++)
+        if (strcmp(hints[i][0], group) == 0 && strcmp(hints[i][1], word) == 0)
+            return hints[i][2];
+    return NULL;
+}
+
 /* "list" lacks its group, and is no misspelled "host". */
 static bool is_name_of_command(const struct command_set *set, const char *word)
 {
@@ -144,6 +174,8 @@ enum status lookup_unknown(const struct command_set *set, const struct group *gr
     const char *name = group != NULL ? group->name : "", *space = group != NULL ? " " : "";
     const struct group *other = group != NULL ? lookup_group(set, word) : NULL;
     const struct command *meant = group != NULL ? find_meant(set, group, word) : find_in_groups(set, word, next);
+    if (find_hint(name, word) != NULL)
+        return error_set(err, STATUS_INVALID, "unknown command \"%s\"; did you mean %s?", word, find_hint(name, word));
     if (meant != NULL)
         return error_set(err, STATUS_INVALID, "unknown command \"%s\"; did you mean \"%s %s\"?", word, meant->group,
                          meant->name);
@@ -166,6 +198,18 @@ enum status lookup_unknown(const struct command_set *set, const struct group *gr
     return error_set(err, STATUS_INVALID, "unknown command \"%s\"; see %s %s%s--help", word, set->program, name, space);
 }
 
+/* Names that other tools use for a flag. NULL: the command has no such flag. */
+static const char *find_meant_flag(const struct command *command, const char *name)
+{
+    static const char *const pairs[][2] = {{"cron", "schedule"}, {"label", "tag"},    {"labels", "tag"},
+                                           {"selector", "tag"},  {"state", "status"}, {"lines", "tail"},
+                                           {"duration", "for"}};
+    for (size_t i = 0; i < sizeof pairs / sizeof *pairs && command != NULL; i++)
+        if (strcmp(pairs[i][0], name) == 0 && arguments_flag(command, pairs[i][1]) != NULL)
+            return pairs[i][1];
+    return NULL;
+}
+
 const char *lookup_nearest_flag(const struct command_set *set, const struct command *command, const char *word,
                                 size_t size, char out[NEAREST_FLAG_SIZE])
 {
@@ -178,8 +222,8 @@ const char *lookup_nearest_flag(const struct command_set *set, const struct comm
         add_word(&words, flag->name);
     for (const struct flag *flag = set->global_flags; flag->name != NULL; flag++)
         add_word(&words, flag->name);
-    const char *near = nearest_word(name, words.list);
-    if (near == NULL)
+    const char *near = find_meant_flag(command, name);
+    if (near == NULL && (near = nearest_word(name, words.list)) == NULL)
         return NULL;
     (void)snprintf(out, NEAREST_FLAG_SIZE, "--%s", near);
     return out;

@@ -11,6 +11,8 @@ int invocation_print(struct invocation *invocation)
 {
     struct buffer *out = &invocation->out;
     int code = EXIT_CODE_OK;
+    if (invocation->is_captured)
+        return code;
     if (invocation->out_is_terminal)
         style_make_safe(out, invocation->colour && invocation->format == FORMAT_TABLE);
     if (out->failed != STATUS_OK) {

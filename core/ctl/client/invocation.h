@@ -22,6 +22,7 @@ struct invocation {
     enum format format;
     bool colour;
     bool out_is_terminal;
+    bool is_captured; /* the caller of the command takes `out`: invocation_print does nothing */
     int64_t now_ms;
     struct buffer out; /* text for standard output; invocation_print writes it, at the latest at the end */
 };

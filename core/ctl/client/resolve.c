@@ -92,7 +92,7 @@ int resolve_job(struct invocation *invocation, const char *text, char ret[REFERE
     return resolve(invocation, &job_kind, text, ret);
 }
 
-int resolve_execution(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE])
+int resolve_run_id(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE])
 {
     return resolve(invocation, &execution_kind, text, ret);
 }

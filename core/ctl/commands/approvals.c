@@ -12,10 +12,11 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "state/rows/record.h"
+#include "ctl/commands/selection.h"
 
 enum { BODY_MAX = 1 << 20 };
 
-/* `job` NULL: of all jobs. `limit` 0: all. */
+/* `job` NULL: of all jobs. `limit` 0: all that --tag selects. */
 static int get_approvals(struct invocation *invocation, const char *job, int64_t limit, cJSON **ret)
 {
     char reference[REFERENCE_SIZE];
@@ -26,7 +27,10 @@ static int get_approvals(struct invocation *invocation, const char *job, int64_t
     api_path(&path, "approvals", NULL, NULL);
     if (job != NULL)
         query_append(&path, "job", reference);
-    code = rest_list(invocation, path.data, "approvals", limit, ret);
+    if (limit == 0)
+        code = append_tag_filters(invocation, &path);
+    if (code == EXIT_CODE_OK)
+        code = rest_list(invocation, path.data, "approvals", limit, ret);
     buffer_deinit(&path);
     return code;
 }
@@ -131,8 +135,9 @@ static int decide_one(struct invocation *invocation, const char *text, const str
     return code;
 }
 
-static int decide(struct invocation *invocation, bool approves)
+static int decide(struct invocation *invocation)
 {
+    const bool approves = invocation->arguments.command == &command_run_approve;
     const char *comment = arguments_text(&invocation->arguments, "comment");
     struct buffer body;
     int code = EXIT_CODE_OK;
@@ -149,19 +154,16 @@ static int decide(struct invocation *invocation, bool approves)
     return code;
 }
 
-static int run_approve(struct invocation *invocation)
+static int run_decision(struct invocation *invocation)
 {
-    return decide(invocation, true);
+    return selection_run(invocation, SELECT_APPROVALS, decide);
 }
 
-static int run_refuse(struct invocation *invocation)
-{
-    return decide(invocation, false);
-}
-
-static const struct flag list_flags[] = {{"job", 'j', FLAG_TEXT, "JOB", "only runs of this job"}, END_OF_FLAGS};
+static const struct flag list_flags[] = {
+    {"job", 'j', FLAG_TEXT, "JOB", "only runs of this job"}, RUN_TAG_FLAG, END_OF_FLAGS};
 static const struct flag decision_flags[] = {
     {"comment", 'm', FLAG_TEXT, "TEXT", "the reason; the run and the audit log keep it"},
+    {"tag", 0, FLAG_LIST, "KEY=VALUE", "all waiting runs of jobs with this tag; repeatable, all must match"},
     END_OF_FLAGS,
 };
 
@@ -180,10 +182,9 @@ const struct command command_run_approve = {
     .group = "run",
     .name = "approve",
     .operands = "RUN|JOB...",
-    .operands_min = 1,
     .operands_max = ARGUMENTS_MAX,
     .flags = decision_flags,
-    .run = run_approve,
+    .run = run_decision,
     .summary = "Let runs start that wait for approval",
     .details = "JOB means its run if exactly one waits.\n"
                "\n"
@@ -195,10 +196,9 @@ const struct command command_run_refuse = {
     .group = "run",
     .name = "refuse",
     .operands = "RUN|JOB...",
-    .operands_min = 1,
     .operands_max = ARGUMENTS_MAX,
     .flags = decision_flags,
-    .run = run_refuse,
+    .run = run_decision,
     .summary = "Refuse runs that wait for approval",
     .details =
         "The run ends as cancelled, and the jobs below it are blocked. JOB means its run if exactly one waits.\n",

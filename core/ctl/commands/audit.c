@@ -8,8 +8,9 @@
 #include "ctl/commands/executions.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
+#include "ctl/terminal/differences.h"
 
-enum { SHOWN_DEFAULT = 50, CHANGE_TEXT_MAX = 1 << 20, CURSOR_MAX = 1024 };
+enum { SHOWN_DEFAULT = 50, CHANGE_TEXT_MAX = 1 << 20, CURSOR_MAX = 1024, FIELD_SIZE = 256 };
 
 static int list_path(struct invocation *invocation, struct buffer *path)
 {
@@ -47,16 +48,49 @@ static void put_first(cJSON *object, const char *name)
         cJSON_Delete(member);
 }
 
-/* Shows the values after the change; nothing for a deletion. */
+/* "schedule: 0 2 * * * -> 0 3 * * *; timeout: 5m". Goes into objects; `field` names the one that it is in. */
+static void append_changes(const char *field, const cJSON *before, const cJSON *after, struct buffer *out)
+{
+    const cJSON *member;
+    char inner[FIELD_SIZE];
+    if (!cJSON_IsObject(after) || (after->child == NULL && !cJSON_IsObject(before))) {
+        buffer_appendf(out, "%s%s: ", out->size > 0 ? "; " : "", field);
+        if (before != NULL && !cJSON_IsNull(before)) {
+            difference_append_value(out, before);
+            buffer_append_string(out, " -> ");
+        }
+        difference_append_value(out, after);
+        return;
+    }
+    for (int is_old = 0; is_old < 2; is_old++) {
+        const cJSON *object = !is_old ? after : cJSON_IsObject(before) ? before : NULL;
+        cJSON_ArrayForEach(member, object) {
+            const cJSON *from = cJSON_GetObjectItemCaseSensitive(before, member->string);
+            const cJSON *to = cJSON_GetObjectItemCaseSensitive(after, member->string);
+            /* A field is in both only if it has changed, perhaps in a secret. Its members may be equal. */
+            if (is_old ? to != NULL : field[0] != '\0' && cJSON_Compare(from, to, true))
+                continue;
+            (void)snprintf(inner, sizeof inner, "%s%s%s", field, field[0] != '\0' ? "/" : "", member->string);
+            if (field[0] == '\0' && cJSON_Compare(from, to, true))
+                buffer_appendf(out, "%s%s changed", out->size > 0 ? "; " : "", inner);
+            else
+                append_changes(inner, from, to, out);
+        }
+    }
+}
+
+/* Nothing for a deletion. */
 static void add_change_cell(struct table *table, const cJSON *entry)
 {
     cJSON *after = cJSON_GetObjectItemCaseSensitive(entry, "after");
     struct buffer text;
     buffer_init(&text, CHANGE_TEXT_MAX);
     if (cJSON_IsObject(after)) {
+        const cJSON *before = cJSON_GetObjectItemCaseSensitive(entry, "before");
         put_first(after, "schedule");
         put_first(after, "config");
-        json_print(&text, after);
+        if (after->child != NULL || cJSON_IsObject(before))
+            append_changes("", before, after, &text);
     }
     table_cell(table, CELL_PLAIN, text.size > 0 && text.failed == STATUS_OK ? text.data : NULL);
     buffer_deinit(&text);
@@ -68,7 +102,7 @@ static int show_entries(struct invocation *invocation, const cJSON *entries)
     struct table table;
     const cJSON *entry;
     table_init(&table, columns);
-    table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : 60;
+    table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : 80;
     cJSON_ArrayForEach(entry, entries) {
         time_cell(invocation, &table, entry, "at");
         table_cell(&table, CELL_PLAIN, member_string(entry, "principal"));
@@ -186,7 +220,7 @@ const struct command command_audit_list = {
     .flags = audit_list_flags,
     .run = run_audit_list,
     .summary = "List changes, the newest first",
-    .details = "-o json also shows the previous values. Secrets are masked.\n"
+    .details = "--wide shows long changes in full. Secrets are masked.\n"
                "\n"
                "Examples:\n"
                "  chronosctl audit list --job nightly\n"

@@ -47,7 +47,10 @@ extern const struct command command_audit_list, command_audit_export;
 extern const struct command command_status, command_top, command_login, command_logout, command_version, command_help,
     command_completion;
 
+extern const struct command command_job_logs;
+
 extern const struct flag wide_flags[]; /* only --wide */
+extern const struct flag job_list_flags[];
 
 /* clang-format off */
 #define END_OF_FLAGS {.name = NULL}
@@ -61,6 +64,10 @@ extern const struct flag wide_flags[]; /* only --wide */
     {"file", 'f', FLAG_LIST, "FILE", "YAML or JSON file that replaces it; - is standard input; repeatable"}
 #define JOB_TAG_FLAG \
     {"tag", 0, FLAG_LIST, "KEY=VALUE", "only jobs with this tag; repeatable, all must match"}
+#define TAG_INSTEAD_FLAG \
+    {"tag", 0, FLAG_LIST, "KEY=VALUE", "all jobs with this tag, instead of names; repeatable, all must match"}
+#define RUN_TAG_FLAG \
+    {"tag", 0, FLAG_LIST, "KEY=VALUE", "only runs of jobs with this tag; repeatable, all must match"}
 #define JOB_FILTER_FLAGS \
     JOB_TAG_FLAG, \
     {"enabled", 0, FLAG_SWITCH, NULL, "only enabled jobs"}, \

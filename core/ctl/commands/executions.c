@@ -17,8 +17,11 @@
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "ctl/client/newest_run.h"
+#include "ctl/commands/selection.h"
+#include "ctl/terminal/output.h"
 
-enum { LIST_DEFAULT = 50, BODY_MAX = 1 << 20, POLL_FIRST_MS = 100, POLL_LAST_MS = 1000 };
+enum { LIST_DEFAULT = 50, BODY_MAX = 1 << 20, POLL_FIRST_MS = 100, POLL_LAST_MS = 1000, MUCH_LATER_MS = 600000 };
 
 bool is_terminal(const cJSON *execution)
 {
@@ -108,7 +111,7 @@ int append_time_filter(struct invocation *invocation, const char *flag, struct b
 
 static int list_path(struct invocation *invocation, struct buffer *path)
 {
-    static const char *const same[] = {"status", "trigger", "reason", "node", "round", "call"};
+    static const char *const same[] = {"trigger", "reason", "node", "round", "call"};
     const struct arguments *arguments = &invocation->arguments;
     char job[REFERENCE_SIZE];
     int64_t since_ms = INT64_MIN, until_ms = INT64_MAX;
@@ -119,6 +122,9 @@ static int list_path(struct invocation *invocation, struct buffer *path)
         if (code == EXIT_CODE_OK)
             query_append(path, "job", job);
     }
+    selection_query(arguments, "status", "status", path);
+    if (arguments_switch(arguments, "unusual", false))
+        query_append(path, "unusual", "true");
     for (size_t i = 0; i < sizeof same / sizeof same[0]; i++)
         if (arguments_has(arguments, same[i]))
             query_append(path, same[i], arguments_text(arguments, same[i]));
@@ -171,7 +177,7 @@ void append_run_error(const char *error, const char *status, struct buffer *out)
     buffer_appendf(out, ", %s", repeats ? error + size + 2 : error);
 }
 
-void add_result_cell(struct table *table, const cJSON *execution)
+static void add_outcome_cell(struct table *table, const cJSON *execution)
 {
     const char *error = member_string(execution, "error"), *reason = member_string(execution, "reason");
     const char *host = member_string(execution, "host"), *cause = member_string(execution, "cause");
@@ -202,12 +208,41 @@ void add_result_cell(struct table *table, const cJSON *execution)
         table_cell(table, CELL_PLAIN, NULL);
 }
 
+void add_result_cell(struct table *table, const cJSON *execution)
+{
+    const cJSON *deadline = cJSON_GetObjectItemCaseSensitive(execution, "deadline");
+    const char *unusual = member_string(execution, "unusual");
+    const bool is_missed = member_is(deadline, "state", "missed");
+    const bool is_well = member_is(execution, "status", "success") || member_is(execution, "status", "running");
+    if (unusual != NULL)
+        table_cellf(table, CELL_BUSY, "unusual: %s%s", unusual, is_missed ? "; deadline missed" : "");
+    else if (is_well && (is_missed || member_is(deadline, "state", "at_risk")))
+        table_cell(table, CELL_BAD, is_missed ? "deadline missed" : "deadline at risk");
+    else
+        add_outcome_cell(table, execution);
+}
+
+/* A replay and its dependents have the due time of an old run. */
+static void add_scheduled_cell(struct invocation *invocation, struct table *table, const cJSON *execution, bool wide)
+{
+    char due[RELATIVE_TEXT_SIZE], began[RELATIVE_TEXT_SIZE];
+    int64_t due_ms, began_ms;
+    if (wide || !member_time(execution, "scheduled_time", &due_ms) ||
+        !member_time(execution, "started_at", &began_ms) || began_ms - due_ms < MUCH_LATER_MS) {
+        time_cell(invocation, table, execution, "scheduled_time");
+        return;
+    }
+    show_relative(due_ms, invocation->now_ms, due);
+    show_relative(began_ms, invocation->now_ms, began);
+    table_cellf(table, CELL_PLAIN, strcmp(due, began) != 0 ? "%s, began %s" : "%s%.0s", due, began);
+}
+
 static void add_execution_row(struct invocation *invocation, struct table *table, const cJSON *execution, bool wide)
 {
     const char *status = member_string(execution, "status");
     table_cell(table, CELL_PLAIN, member_string(execution, "id"));
     table_cell(table, CELL_PLAIN, member_string(execution, "job_name"));
-    time_cell(invocation, table, execution, "scheduled_time");
+    add_scheduled_cell(invocation, table, execution, wide);
     const char *key = member_string(cJSON_GetObjectItemCaseSensitive(execution, "call"), "key");
     if (key != NULL && member_is(execution, "trigger", "call"))
         table_cellf(table, CELL_PLAIN, "call %s", key);
@@ -389,7 +424,7 @@ static void describe_execution(struct invocation *invocation, const cJSON *execu
     if (output == NULL || *output == '\0')
         return;
     buffer_append_string(&invocation->out, "\noutput:\n");
-    text_append_safe(&invocation->out, output, strlen(output), TEXT_KEEP_LINES);
+    output_append(&invocation->out, output, strlen(output), invocation->colour);
     if (output[strlen(output) - 1] != '\n')
         buffer_append_char(&invocation->out, '\n');
 }
@@ -453,7 +488,7 @@ static int cancel_execution(struct invocation *invocation, const char *text)
     char id[REFERENCE_SIZE];
     struct buffer path;
     cJSON *execution;
-    int code = resolve_execution(invocation, text, id);
+    int code = resolve_run(invocation, text, RUN_CHOICE_OPEN, id);
     if (code != EXIT_CODE_OK)
         return code;
     api_path(&path, "executions", id, "/cancel");
@@ -472,7 +507,7 @@ static int cancel_execution(struct invocation *invocation, const char *text)
     return code;
 }
 
-static int run_execution_cancel(struct invocation *invocation)
+static int cancel_executions(struct invocation *invocation)
 {
     int code = EXIT_CODE_OK;
     for (size_t i = 0; i < invocation->arguments.operand_count; i++) {
@@ -482,14 +517,20 @@ static int run_execution_cancel(struct invocation *invocation)
     return code;
 }
 
+static int run_execution_cancel(struct invocation *invocation)
+{
+    return selection_run(invocation, SELECT_OPEN_RUNS, cancel_executions);
+}
+
 /* --- flags and help --- */
 
 static const struct flag execution_list_flags[] = {
     {"job", 'j', FLAG_TEXT, "JOB", "only runs of this job"},
-    {"status", 0, FLAG_TEXT, "STATUS", "pending, running, success, failed, timeout, cancelled, lost or skipped"},
+    {"status", 0, FLAG_LIST, "STATUSES", "any of pending,running,success,failed,timeout,cancelled,lost,skipped"},
+    {"unusual", 0, FLAG_SWITCH, NULL, "only successful runs that are far from the job's usual duration or output"},
     {"reason", 0, FLAG_TEXT, "REASON", "why a run has its status: overlap, user, node_loss, ..."},
     {"node", 0, FLAG_TEXT, "NODE", "only runs on this node"},
-    {"tag", 0, FLAG_LIST, "KEY=VALUE", "only runs of jobs with this tag; repeatable, all must match"},
+    RUN_TAG_FLAG,
     {"round", 0, FLAG_TEXT, "ID", "only runs of this round: the `round` of a run"},
     {"call", 0, FLAG_TEXT, "KEY", "only runs of calls with this key"},
     {"trigger", 0, FLAG_TEXT, "KIND", "what started the run: schedule, manual, catchup, dependency, backfill, ..."},
@@ -508,8 +549,8 @@ const struct command command_run_list = {
     .run = run_execution_list,
     .summary = "List runs, the newest first",
     .details = "Examples:\n"
-               "  chronosctl run list --job nightly\n"
-               "  chronosctl run list --status failed --since 24h\n"
+               "  chronosctl run list nightly --watch\n"
+               "  chronosctl run list --status failed,timeout,lost --since 24h\n"
                "  chronosctl run list --trigger manual\n"
                "  chronosctl run list --since 7d --limit 100000 -o csv > runs.csv\n",
 };
@@ -525,16 +566,24 @@ const struct command command_run_get = {
     .details = "A run on many hosts is shown as a grid, with equal outputs grouped.\n"
                "\n"
                "Example:\n"
-               "  chronosctl run get exec_01k5\n",
+               "  chronosctl run get nightly\n",
+};
+
+static const struct flag cancel_flags[] = {
+    {"job", 'j', FLAG_TEXT, "JOB", "all running and waiting runs of this job"},
+    {"tag", 0, FLAG_LIST, "KEY=VALUE",
+     "all running and waiting runs of jobs with this tag; repeatable, all must match"},
+    END_OF_FLAGS,
 };
 
 const struct command command_run_cancel = {
     .group = "run",
     .name = "cancel",
     .operands = "RUN...",
-    .operands_min = 1,
     .operands_max = ARGUMENTS_MAX,
+    .flags = cancel_flags,
     .run = run_execution_cancel,
     .summary = "Cancel runs",
-    .details = "The node asks the run to end, and kills it after scheduler.grace.\n",
+    .details = "The node asks the run to end, and kills it after scheduler.grace.\n"
+               "A job means its newest running run, or else its newest waiting one.\n",
 };

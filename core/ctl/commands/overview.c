@@ -11,6 +11,7 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "ctl/terminal/output.h"
 
 enum { WAITING_MAX = 1000, LINE_MAX = 4096, CELL_WIDTH_MAX = 60, LOSSES_SHOWN = 5 };
 #define MINUTE_MS INT64_C(60000)
@@ -47,7 +48,7 @@ static int get(struct invocation *invocation, const char *path, cJSON **ret, cha
 }
 
 /* These reasons are no delay: the job asks for them, or the run has had its turn. */
-static bool is_late(const cJSON *run, int64_t now_ms)
+bool overview_is_late(const cJSON *run, int64_t now_ms)
 {
     static const char *const planned[] = {"retry", "paused", "jitter", "ping", "not_reported", "approval", NULL};
     const char *reason = member_string(run, "reason");
@@ -58,7 +59,24 @@ static bool is_late(const cJSON *run, int64_t now_ms)
     return member_time(run, "scheduled_time", &scheduled_ms) && now_ms - scheduled_ms > LATE_MS;
 }
 
-static int read_late(struct invocation *invocation, int64_t *ret, char *message)
+static void count_late(struct overview *overview, const char *job)
+{
+    static const char more[] = ", ...";
+    char *names = overview->late_jobs;
+    const size_t size = strlen(names);
+    overview->late++;
+    if (job == NULL || strstr(names, more) != NULL)
+        return;
+    for (const char *at = names; *at != '\0'; at += strcspn(at, ","), at += strspn(at, ", "))
+        if (strcspn(at, ",") == strlen(job) && strncmp(at, job, strlen(job)) == 0)
+            return;
+    if (size + strlen(job) + 2 * sizeof more < sizeof overview->late_jobs)
+        (void)snprintf(names + size, sizeof overview->late_jobs - size, "%s%s", size > 0 ? ", " : "", job);
+    else
+        (void)snprintf(names + size, sizeof overview->late_jobs - size, "%s", more);
+}
+
+static int read_late(struct invocation *invocation, struct overview *overview, char *message)
 {
     const int64_t now_ms = clock_system.wall_ms(clock_system.arg);
     char path[96];
@@ -66,9 +84,9 @@ static int read_late(struct invocation *invocation, int64_t *ret, char *message)
     cJSON *answer;
     (void)snprintf(path, sizeof path, "/api/v1/executions?status=pending&limit=%d", WAITING_MAX);
     int code = get(invocation, path, &answer, message);
-    *ret = 0;
     cJSON_ArrayForEach(run, cJSON_GetObjectItemCaseSensitive(answer, "executions"))
-        *ret += is_late(run, now_ms);
+        if (overview_is_late(run, now_ms))
+            count_late(overview, member_string(run, "job_name"));
     cJSON_Delete(answer);
     return code;
 }
@@ -116,7 +134,7 @@ int overview_read(struct invocation *invocation, int64_t limit, struct overview 
     if (code == EXIT_CODE_OK)
         code = get(invocation, path, &ret->attention, message);
     if (code == EXIT_CODE_OK)
-        code = read_late(invocation, &ret->late, message);
+        code = read_late(invocation, ret, message);
     if (code == EXIT_CODE_OK)
         code = read_starts(invocation, &ret->starts_per_second, message);
     if (code == EXIT_CODE_OK && message == NULL)
@@ -319,6 +337,8 @@ static void append_counts(const struct invocation *invocation, const struct over
     else
         buffer_appendf(&text, "%" PRId64 " running", member_int(counts, "running", 0));
     buffer_appendf(&text, ", %" PRId64 " late", overview->late);
+    if (overview->late_jobs[0] != '\0')
+        buffer_appendf(&text, ": %s", overview->late_jobs);
     append_line(invocation, out, "Runs:", overview->late > 0 ? CELL_BAD : CELL_PLAIN, &text);
     buffer_clear(&text);
     buffer_appendf(&text, "%" PRId64, jobs);
@@ -364,6 +384,15 @@ static void add_time(struct table *table, const cJSON *item, const char *name)
     table_cell(table, CELL_PLAIN, text);
 }
 
+static void add_output_line(struct table *table, const char *line)
+{
+    struct buffer plain;
+    buffer_init(&plain, CELL_TEXT_MAX);
+    output_append(&plain, line, strlen(line), false);
+    table_cell(table, CELL_PLAIN, plain.data);
+    buffer_deinit(&plain);
+}
+
 static void add_reason(struct table *table, const cJSON *item)
 {
     const cJSON *run = cJSON_GetObjectItemCaseSensitive(item, "execution");
@@ -374,7 +403,7 @@ static void add_reason(struct table *table, const cJSON *item)
         (names_nodes || (line == NULL && error == NULL && status_code <= 0 && exit_code <= 0)))
         table_cell(table, CELL_PLAIN, reason_of(item));
     else if (line != NULL || error != NULL)
-        table_cell(table, CELL_PLAIN, line != NULL ? line : error);
+        add_output_line(table, line != NULL ? line : error);
     else if (status_code > 0)
         table_cellf(table, CELL_PLAIN, "HTTP %" PRId64, status_code);
     else if (exit_code > 0)

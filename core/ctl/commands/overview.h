@@ -8,10 +8,12 @@ struct overview {
     cJSON *cluster, *attention; /* answers of the server */
     cJSON *lines;               /* likewise: entries whose marked line is not what runs; NULL: not known */
     int64_t late;               /* runs that wait for longer than LATE_MS */
+    char late_jobs[160];        /* the names of the first ones, with commas */
     double starts_per_second;   /* below 0: unknown */
 };
 enum { LATE_MS = 10000, OVERVIEW_MESSAGE_SIZE = 512 };
 
+bool overview_is_late(const cJSON *run, int64_t now_ms); /* of a pending run */
 /* Returns an exit code. `message` NULL: reports errors; otherwise it gets the text. */
 int overview_read(struct invocation *invocation, int64_t limit, struct overview *ret, char *message);
 void overview_deinit(struct overview *overview); /* accepts a zeroed one */

@@ -177,7 +177,11 @@ const struct command command_pause_set = {
                "  chronosctl pause set --tag team=backend --from \"saturday 22:00\" --for 4h\n",
 };
 
-static const struct flag pause_delete_flags[] = {{"all", 0, FLAG_SWITCH, NULL, "end all pauses"}, END_OF_FLAGS};
+static const struct flag pause_delete_flags[] = {
+    {"all", 0, FLAG_SWITCH, NULL, "end all pauses"},
+    {"tag", 0, FLAG_LIST, "KEY=VALUE", "end the pauses that were set with these tags; repeatable"},
+    END_OF_FLAGS,
+};
 
 const struct command command_pause_delete = {
     .group = "pause",

@@ -6,7 +6,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/executions.h"
 #include "ctl/terminal/show.h"
-#include "ctl/terminal/text.h"
+#include "ctl/terminal/output.h"
 
 enum { TIME_WIDTH = 24 /* 2026-10-12T02:30:00.125Z */ };
 
@@ -22,7 +22,7 @@ static void print_line(struct invocation *invocation, const cJSON *line)
     const char *at = member_string(line, "at"), *text = member_string(line, "text");
     buffer_appendf(&invocation->out, "%-*s  ", TIME_WIDTH, at != NULL ? at : "-");
     if (text != NULL && invocation->out_is_terminal)
-        text_append_safe(&invocation->out, text, strlen(text), TEXT_KEEP_LINES);
+        output_append(&invocation->out, text, strlen(text), invocation->colour && invocation->format == FORMAT_TABLE);
     else if (text != NULL)
         buffer_append_string(&invocation->out, text);
     buffer_append_char(&invocation->out, '\n');

@@ -1,4 +1,4 @@
-/* run output: prints the bytes that an attempt wrote, and follows them while it runs. */
+/* run output and job logs: prints the bytes that an attempt wrote, and follows them while it runs. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,19 +9,23 @@
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/rollout.h"
 #include "ctl/terminal/show.h"
-#include "ctl/terminal/text.h"
+#include "ctl/terminal/output.h"
+#include "ctl/client/newest_run.h"
+#include "ctl/commands/selection.h"
 
 enum { CHUNK_LIMIT = 4 << 20 };
 
 struct following {
     char id[REFERENCE_SIZE];
-    int64_t attempt; /* 0: the newest one */
-    int64_t offset;  /* position in the output of this attempt */
-    bool complete;   /* the output is complete */
-    bool is_polling; /* the server cannot keep an answer open */
-    int code;        /* of the last print */
+    int64_t attempt;     /* 0: the newest one */
+    int64_t offset;      /* position in the output of this attempt */
+    bool complete;       /* the output is complete */
+    bool is_in_line;     /* the last byte was no line end */
+    bool is_polling;     /* the server cannot keep an answer open */
+    int code;            /* of the last print */
+    struct buffer *kept; /* gets the output in place of standard output; NULL: none */
     struct invocation *invocation;
-    struct text_filter filter;
+    struct output_filter filter;
 };
 
 static void append_number(struct buffer *path, const char *name, int64_t value)
@@ -31,13 +35,16 @@ static void append_number(struct buffer *path, const char *name, int64_t value)
     query_append(path, name, number);
 }
 
-/* A terminal gets no control characters; a file or pipe gets every byte. */
+/* A terminal gets no control characters but colours; a file or pipe gets every byte. */
 static int print_piece(struct invocation *invocation, struct following *following, const char *data, size_t size)
 {
-    if (invocation->out_is_terminal)
-        text_filter_feed(&following->filter, &invocation->out, data, size, TEXT_KEEP_LINES);
+    if (following->kept != NULL)
+        buffer_append(following->kept, data, size);
+    else if (invocation->out_is_terminal)
+        output_filter_feed(&following->filter, &invocation->out, data, size);
     else
         buffer_append(&invocation->out, data, size);
+    following->is_in_line = size > 0 ? data[size - 1] != '\n' : following->is_in_line;
     return invocation_print(invocation);
 }
 
@@ -78,6 +85,29 @@ static int read_present(struct invocation *invocation, struct following *followi
     return code;
 }
 
+/* --tail: prints the last lines of what exists at present. */
+static int read_tail(struct invocation *invocation, struct following *following)
+{
+    int64_t lines = arguments_number(&invocation->arguments, "tail", 0);
+    struct buffer all;
+    bool any;
+    if (lines == 0)
+        return EXIT_CODE_OK;
+    buffer_init(&all, OUT_BYTES_MAX);
+    following->kept = &all;
+    int code = read_present(invocation, following, &any);
+    following->kept = NULL;
+    size_t begin = all.size > 0 ? all.size - 1 : 0; /* the last line may lack its end */
+    while (begin > 0 && (all.data[begin - 1] != '\n' || --lines > 0))
+        begin--;
+    if (all.failed != STATUS_OK)
+        invocation->out.failed = all.failed;
+    if (code == EXIT_CODE_OK && all.size > 0)
+        code = print_piece(invocation, following, all.data + begin, all.size - begin);
+    buffer_deinit(&all);
+    return code;
+}
+
 /* The run, or with --host that host's run. */
 static int get_subject(struct invocation *invocation, const char *id, cJSON **ret)
 {
@@ -112,7 +142,7 @@ static int64_t newest_attempt(const cJSON *execution)
 
 static void next_attempt(struct invocation *invocation, struct following *following, int64_t attempt)
 {
-    text_filter_end(&following->filter, &invocation->out);
+    output_filter_end(&following->filter, &invocation->out);
     if (following->attempt > 0)
         complain(NULL, "attempt %" PRId64 " begins", attempt);
     following->attempt = attempt;
@@ -167,9 +197,12 @@ static int follow_step(struct invocation *invocation, struct following *followin
     cJSON_Delete(execution);
     *ret_any = false;
     if (!only_this && newest > following->attempt) {
-        if (following->attempt > 0)
+        const bool is_first = following->attempt == 0;
+        if (!is_first)
             code = read_rest(invocation, following, ret_any);
         next_attempt(invocation, following, newest);
+        if (is_first)
+            code = read_tail(invocation, following);
     }
     bool is_over = ended || newest > following->attempt;
     if (code == EXIT_CODE_OK && (is_over || (following->is_polling && following->attempt > 0)))
@@ -191,6 +224,32 @@ static int follow(struct invocation *invocation, struct following *following)
             return following->code;
         pause_ms = has_waited ? 0 : poll_pause(any ? 0 : pause_ms);
     }
+}
+
+/* The user has named a job, and does not know which run this is. */
+static void say_which_run(const struct invocation *invocation, const char *id, const cJSON *run)
+{
+    const char *status = member_string(run, "status"), *error = member_string(run, "error");
+    const char *place = member_string(run, member_string(run, "host") != NULL ? "host" : "node_id");
+    char when[RELATIVE_TEXT_SIZE] = "";
+    struct buffer line;
+    int64_t at_ms;
+    status = status != NULL ? status : "?";
+    buffer_init(&line, CELL_TEXT_MAX);
+    buffer_appendf(&line, "run %s", id);
+    if (member_time(run, "started_at", &at_ms)) {
+        show_relative(at_ms, invocation->now_ms, when);
+        buffer_appendf(&line, " started %s", when);
+    }
+    buffer_appendf(&line, "%s%s: %s", place != NULL ? " on " : "", place != NULL ? place : "", status);
+    if (error != NULL)
+        append_run_error(error, status, &line);
+    else if (member_string(run, "unusual") != NULL)
+        buffer_appendf(&line, ", but unusual: %s", member_string(run, "unusual"));
+    else if (member_string(run, "reason") != NULL)
+        buffer_appendf(&line, " (%s)", member_string(run, "reason"));
+    complain(NULL, "%s", line.data != NULL ? line.data : id);
+    buffer_deinit(&line);
 }
 
 /* A node keeps output.captured_bytes of an attempt's output, and deletes it after a time. So the output may be shorter
@@ -216,29 +275,53 @@ static int check_what_was_read(struct invocation *invocation, const struct follo
     } else if (is_newest && written > following->offset) {
         complain(NULL, "not all of its %" PRId64 " bytes were kept (output.captured_bytes, output.retention)", written);
     }
+    if (code == EXIT_CODE_OK && !run_is_id(invocation->arguments.operands[0])) {
+        buffer_append_string(&invocation->out, following->is_in_line && invocation->out_is_terminal ? "\n" : "");
+        code = invocation_print(invocation);
+        say_which_run(invocation, following->id, execution);
+    }
     cJSON_Delete(execution);
+    return code;
+}
+
+static int find_run(struct invocation *invocation, bool follows, char ret[REFERENCE_SIZE])
+{
+    const struct arguments *arguments = &invocation->arguments;
+    struct buffer statuses;
+    if (!arguments_has(arguments, "status"))
+        return resolve_run(invocation, arguments->operands[0], follows ? RUN_CHOICE_NEWEST : RUN_CHOICE_BEGUN, ret);
+    buffer_init(&statuses, PATH_BYTES_MAX);
+    selection_join(arguments, "status", &statuses);
+    const int code = run_is_id(arguments->operands[0]) || statuses.size == 0
+                         ? complain_usage("--status needs statuses, and the name of a job")
+                         : resolve_run_with(invocation, arguments->operands[0], statuses.data, ret);
+    buffer_deinit(&statuses);
     return code;
 }
 
 static int run_execution_output(struct invocation *invocation)
 {
-    struct following following = {.attempt = arguments_number(&invocation->arguments, "attempt", 0)};
+    const struct arguments *arguments = &invocation->arguments;
+    struct following following = {.attempt = arguments_number(arguments, "attempt", 0),
+                                  .filter.colour = invocation->colour && invocation->format == FORMAT_TABLE};
+    const bool follows = arguments_switch(arguments, "follow", false),
+               has_times = arguments_switch(arguments, "timestamps", false);
+    const char *host = arguments_text(arguments, "host");
     bool any;
-    int code = resolve_execution(invocation, invocation->arguments.operands[0], following.id);
-    if (code != EXIT_CODE_OK)
-        return code;
-    const char *host = arguments_text(&invocation->arguments, "host");
     if (host != NULL && (host[0] == '\0' || strpbrk(host, "*?,[") != NULL))
         return complain_usage("--host takes one name; without it, you get the outputs of all hosts");
-    if (arguments_switch(&invocation->arguments, "timestamps", false))
-        return arguments_switch(&invocation->arguments, "follow", false)
-                   ? complain_usage("--timestamps and --follow exclude each other")
-                   : print_output_lines(invocation, following.id, following.attempt);
-    if (arguments_switch(&invocation->arguments, "follow", false))
-        code = follow(invocation, &following);
-    else
-        code = read_present(invocation, &following, &any);
-    text_filter_end(&following.filter, &invocation->out);
+    if (has_times && (follows || arguments_has(arguments, "tail")))
+        return complain_usage("--timestamps and --%s exclude each other", follows ? "follow" : "tail");
+    int code = find_run(invocation, follows, following.id);
+    if (code != EXIT_CODE_OK)
+        return code;
+    if (has_times)
+        return print_output_lines(invocation, following.id, following.attempt);
+    if (!follows || following.attempt > 0)
+        code = read_tail(invocation, &following);
+    if (code == EXIT_CODE_OK)
+        code = follows ? follow(invocation, &following) : read_present(invocation, &following, &any);
+    output_filter_end(&following.filter, &invocation->out);
     if (code == EXIT_CODE_OK)
         code = invocation_print(invocation);
     return code == EXIT_CODE_OK ? check_what_was_read(invocation, &following) : code;
@@ -248,6 +331,8 @@ static const struct flag output_flags[] = {
     {"follow", 'f', FLAG_SWITCH, NULL, "follow the output until the run ends, through all attempts"},
     {"host", 0, FLAG_TEXT, "HOST", "output of this host (default: of all hosts of the run, grouped)"},
     {"attempt", 0, FLAG_NUMBER, "N", "output of this attempt (default: the newest)"},
+    {"tail", 'n', FLAG_NUMBER, "N", "begin with the last N lines"},
+    {"status", 0, FLAG_LIST, "STATUSES", "the job's newest run with one of these, such as failed,timeout"},
     {"timestamps", 't', FLAG_SWITCH, NULL, "start each line with the time when it was written"},
     END_OF_FLAGS,
 };
@@ -261,10 +346,27 @@ const struct command command_run_output = {
     .flags = output_flags,
     .run = run_execution_output,
     .summary = "Print the output of a run",
-    .details = "On a terminal, control characters are shown as escapes.\n"
+    .details = "On a terminal, colours stay, other escape sequences are dropped, and control characters are escaped.\n"
                "\n"
                "Examples:\n"
                "  chronosctl run output exec_01k5 > report.txt\n"
                "  chronosctl run output -f exec_01k5\n"
                "  chronosctl run output -f exec_01k5 --host web-7\n",
+};
+
+const struct command command_job_logs = {
+    .group = "job",
+    .name = "logs",
+    .operands = "JOB",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = output_flags,
+    .run = run_execution_output,
+    .summary = "Print the output of a job's newest run",
+    .details = "The last line, on standard error, says which run it is and how it ended. Skipped runs do not count.\n"
+               "\n"
+               "Examples:\n"
+               "  chronosctl job logs nightly\n"
+               "  chronosctl job logs nightly -f --tail 20\n"
+               "  chronosctl job logs nightly --status failed,timeout\n",
 };

@@ -14,6 +14,7 @@
 #include "ctl/manifest/job_match.h"
 #include "ctl/terminal/show.h"
 #include "options/forms.h"
+#include "ctl/client/resolve.h"
 
 enum { MORE_SIZE = 128 };
 
@@ -305,7 +306,38 @@ static int complain_of_no_destination(void)
     return code;
 }
 
-static int run_notifier_set(struct invocation *invocation)
+/* Adds the notifier to `notify` of the job, unless it is there. */
+static int add_to_job(struct invocation *invocation, const char *text, const char *notifier)
+{
+    char reference[REFERENCE_SIZE], etag[128];
+    cJSON *job = NULL, *patch = cJSON_CreateObject(), *changed = NULL, *names = cJSON_AddArrayToObject(patch, "notify");
+    const cJSON *name;
+    struct buffer path;
+    int code = names != NULL ? resolve_job(invocation, text, reference) : no_memory();
+    api_path(&path, "jobs", code == EXIT_CODE_OK ? reference : NULL, NULL);
+    if (code == EXIT_CODE_OK)
+        code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &job, etag);
+    bool is_there = false, is_whole = true;
+    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(job, "notify")) {
+        is_there = is_there || (cJSON_IsString(name) && strcmp(name->valuestring, notifier) == 0);
+        is_whole = is_whole && cJSON_AddItemToArray(names, cJSON_Duplicate(name, true));
+    }
+    if (code == EXIT_CODE_OK && !is_there)
+        code =
+            is_whole && cJSON_AddItemToArray(names, cJSON_CreateString(notifier))
+                ? send_job(invocation, NULL, &(struct request){.method = "PATCH", .path = path.data, .if_match = etag},
+                           patch, &changed, NULL)
+                : no_memory();
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
+        buffer_appendf(&invocation->out, "job \"%s\" uses notifier \"%s\"\n", reference, notifier);
+    buffer_deinit(&path);
+    cJSON_Delete(changed);
+    cJSON_Delete(patch);
+    cJSON_Delete(job);
+    return code;
+}
+
+static int set_notifier(struct invocation *invocation)
 {
     const struct arguments *arguments = &invocation->arguments;
     char etag[128];
@@ -338,6 +370,20 @@ static int run_notifier_test(struct invocation *invocation)
     if (code == EXIT_CODE_OK)
         code = follow_runs(invocation, answer, "sent as a test");
     return code;
+}
+
+static int run_notifier_set(struct invocation *invocation)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const bool tests = arguments_switch(arguments, "test", false);
+    size_t cursor = 0;
+    if ((tests || arguments_has(arguments, "job")) &&
+        (arguments_has(arguments, "file") || arguments_has(arguments, "dry-run")))
+        return complain_usage("--job and --test cannot be combined with -f or --dry-run");
+    int code = set_notifier(invocation);
+    for (const char *job; code == EXIT_CODE_OK && (job = arguments_next(arguments, "job", &cursor)) != NULL;)
+        code = add_to_job(invocation, job, arguments->operands[0]);
+    return code == EXIT_CODE_OK && tests ? run_notifier_test(invocation) : code;
 }
 
 /* --- flags and help --- */
@@ -445,6 +491,8 @@ static const struct flag flags_after_forms[] = {
     {"repeat", 0, FLAG_SWITCH, NULL, "tell each failure, not only the first one in a row"},
     {"last-lines", 0, FLAG_SWITCH, NULL, "add the last lines of output to the message about a failed run"},
     {"group-wait", 0, FLAG_DURATION, "DURATION", "events of this time form one message (default 10s)"},
+    {"job", 'j', FLAG_LIST, "JOB", "also add it to `notify` of this job; repeatable"},
+    {"test", 0, FLAG_SWITCH, NULL, "then send a test notification and wait; exit code 4 if it fails"},
     DOCUMENTS_FLAG,
     DRY_RUN_FLAG,
     END_OF_FLAGS,
@@ -479,7 +527,7 @@ const struct command command_notifier_set = {
         "  chronosctl notifier set ops --on failed,missed --slack https://hooks.slack.com/services/...\n"
         "  chronosctl notifier set mail --email ops@example.com --config '{\"host\": \"mail\", \"from\": \"cron@example.com\"}'\n"
         "  chronosctl notifier set backend --tag team=backend --command 'notify-team \"$CHRONOS_EVENT\"'\n"
-        "  chronosctl notifier test ops\n",
+        "  chronosctl notifier set chat --tag team=db --job backup --slack '${file:/etc/chronos/slack}' --test\n",
 };
 
 static const struct flag test_flags[] = {WAIT_FLAG, END_OF_FLAGS};

@@ -375,8 +375,8 @@ static bool is_of_job(const cJSON *pause, const char *job)
            cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(pause, "tags")) == 0;
 }
 
-/* Ends the pauses of a job, or all of them (`job` NULL). */
-static int end_pauses(struct invocation *invocation, const char *job)
+/* Ends the pauses of a job, those with exactly these tags, or all of them (both NULL). */
+static int end_pauses(struct invocation *invocation, const char *job, const cJSON *tags)
 {
     cJSON *answer;
     const cJSON *pause;
@@ -387,7 +387,8 @@ static int end_pauses(struct invocation *invocation, const char *job)
         const char *id = member_string(pause, "id");
         if (id == NULL || has_ended(pause))
             continue;
-        if (job != NULL && !is_of_job(pause, job)) {
+        if ((job != NULL && !is_of_job(pause, job)) ||
+            (tags != NULL && !cJSON_Compare(tags, cJSON_GetObjectItemCaseSensitive(pause, "tags"), true))) {
             others++;
             continue;
         }
@@ -396,11 +397,25 @@ static int end_pauses(struct invocation *invocation, const char *job)
         ended++;
     }
     cJSON_Delete(answer);
-    if (ended > 0 || job == NULL)
+    if (ended > 0 || (job == NULL && tags == NULL))
         return code;
-    complain(NULL, "no pause is for the job \"%s\" alone%s", job,
-             others > 0 ? "; chronosctl pause list shows those of several jobs" : "");
+    if (tags != NULL)
+        complain(NULL, "no pause has exactly these tags; see chronosctl pause list");
+    else
+        complain(NULL, "no pause is for the job \"%s\" alone%s", job,
+                 others > 0 ? "; chronosctl pause list shows those of several jobs" : "");
     return EXIT_CODE_NOT_FOUND;
+}
+
+static int end_tagged_pauses(struct invocation *invocation)
+{
+    struct error err = {.message = "out of memory"};
+    cJSON *wanted = cJSON_CreateObject();
+    const int code = wanted != NULL && job_flags_tags(&invocation->arguments, wanted, &err) == STATUS_OK
+                         ? end_pauses(invocation, NULL, cJSON_GetObjectItemCaseSensitive(wanted, "tags"))
+                         : complain_usage("%s", err.message);
+    cJSON_Delete(wanted);
+    return code;
 }
 
 int run_pause_delete(struct invocation *invocation)
@@ -408,15 +423,18 @@ int run_pause_delete(struct invocation *invocation)
     const struct arguments *arguments = &invocation->arguments;
     char id[REFERENCE_SIZE];
     int code = EXIT_CODE_OK;
-    if (arguments_switch(arguments, "all", false) != (arguments->operand_count == 0))
-        return complain_usage("pause delete needs the id of a pause, the name of a job, or --all");
+    if (arguments_switch(arguments, "all", false) + arguments_has(arguments, "tag") + (arguments->operand_count > 0) !=
+        1)
+        return complain_usage("pause delete needs the id of a pause, the name of a job, --tag or --all");
+    if (arguments_has(arguments, "tag"))
+        return end_tagged_pauses(invocation);
     if (arguments->operand_count == 0)
-        return end_pauses(invocation, NULL);
+        return end_pauses(invocation, NULL, NULL);
     for (size_t i = 0; i < arguments->operand_count; i++) {
         const char *text = arguments->operands[i];
         int one;
         if (strncmp(text, "pause_", 6) != 0)
-            one = end_pauses(invocation, text);
+            one = end_pauses(invocation, text, NULL);
         else if ((one = resolve_pause(invocation, text, id)) == EXIT_CODE_OK)
             one = delete_one(invocation, KIND_PAUSE, id, "ended");
         code = code == EXIT_CODE_OK ? one : code;

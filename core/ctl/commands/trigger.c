@@ -14,7 +14,8 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/terminal/show.h"
-#include "ctl/terminal/text.h"
+#include "ctl/client/newest_run.h"
+#include "ctl/terminal/output.h"
 
 enum { BODY_MAX = 1 << 20, WHERE_SIZE = 128 };
 
@@ -194,11 +195,12 @@ static bool fetch_output(struct invocation *invocation, const cJSON *run, const 
     return false;
 }
 
-static void append_lines(struct buffer *out, const char *text, size_t size)
+static void append_lines(struct invocation *invocation, const char *text, size_t size)
 {
+    struct buffer *out = &invocation->out;
     if (size == 0)
         return;
-    text_append_safe(out, text, size, TEXT_KEEP_LINES);
+    output_append(out, text, size, invocation->colour);
     buffer_append_string(out, text[size - 1] == '\n' ? "" : "\n");
 }
 
@@ -209,14 +211,14 @@ static void show_output(struct invocation *invocation, const cJSON *run)
     bool is_cut = member_true(run, "output_truncated") && id != NULL;
     struct response whole;
     if (is_cut && fetch_output(invocation, run, id, &whole)) {
-        append_lines(&invocation->out, whole.body.data, whole.body.size);
+        append_lines(invocation, whole.body.data, whole.body.size);
         response_deinit(&whole);
         return;
     }
-    append_lines(&invocation->out, output, output != NULL ? strlen(output) : 0);
+    append_lines(invocation, output, output != NULL ? strlen(output) : 0);
     if (is_cut) {
         buffer_append_string(&invocation->out, "the output is shortened; see chronosctl run output ");
-        append_lines(&invocation->out, id, strlen(id));
+        append_lines(invocation, id, strlen(id));
     }
 }
 
@@ -264,7 +266,8 @@ static int wait_for_all(struct invocation *invocation, cJSON *runs, const char *
 int follow_runs(struct invocation *invocation, cJSON *answer, const char *what)
 {
     cJSON *runs;
-    bool wait = arguments_switch(&invocation->arguments, "wait", false);
+    const bool wait = arguments_switch(&invocation->arguments, "wait", false) ||
+                      arguments_switch(&invocation->arguments, "test", false);
     int code;
     if (!wait && is_document(invocation)) {
         code = show_execution_done(invocation, answer, what);
@@ -322,7 +325,7 @@ static int run_execution_replay(struct invocation *invocation)
     bool dry_run = arguments_switch(arguments, "dry-run", false);
     if (dry_run && arguments_has(arguments, "wait"))
         return complain_usage("--dry-run starts nothing that --wait could wait for");
-    int code = resolve_execution(invocation, arguments->operands[0], id);
+    int code = resolve_run(invocation, arguments->operands[0], RUN_CHOICE_ENDED, id);
     if (code != EXIT_CODE_OK)
         return code;
     api_path(&path, "executions", id, dry_run ? "/replay?dry_run=true" : "/replay");
@@ -403,8 +406,9 @@ const struct command command_run_replay = {
     .flags = replay_flags,
     .run = run_execution_replay,
     .summary = "Replay a run",
-    .details = "The new run has the same job version, options, parameters and due time.\n"
-               "\n"
-               "Example:\n"
-               "  chronosctl run replay exec_01k5 --wait\n",
+    .details =
+        "The new run has the same job version, options, parameters and due time. A job means its newest ended run.\n"
+        "\n"
+        "Example:\n"
+        "  chronosctl run replay transform --wait\n",
 };

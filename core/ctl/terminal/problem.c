@@ -25,10 +25,19 @@ static void begin(struct buffer *out, const char *prefix)
     buffer_append_string(out, ": ");
 }
 
+static struct buffer *captured;
+
+void complain_into(struct buffer *sink)
+{
+    captured = sink;
+}
+
 static void print(struct buffer *out)
 {
     (void)fflush(stdout); /* keeps the order of standard output and standard error */
-    if (out->failed == STATUS_OK)
+    if (captured != NULL)
+        buffer_append(captured, out->data, out->size);
+    else if (out->failed == STATUS_OK)
         (void)fwrite(out->data, 1, out->size, stderr);
     buffer_deinit(out);
 }
@@ -330,6 +339,13 @@ void problem_text(const struct arguments *arguments, const char *prefix, const c
         append_hint(out, token_of_installation_hint(response));
 }
 
+/* The user has given a flag a wrong value. */
+static bool is_about_query(const struct response *response)
+{
+    return response->status == 400 && response->is_problem && response->body.data != NULL &&
+           strstr(response->body.data, "\"detail\":\"query parameter ") != NULL;
+}
+
 int problem_report(const struct arguments *arguments, const char *prefix, const char *server,
                    const struct response *response)
 {
@@ -337,5 +353,7 @@ int problem_report(const struct arguments *arguments, const char *prefix, const 
     buffer_init(&out, 8 * PROBLEM_TEXT_MAX);
     problem_text(arguments, prefix, server, response, &out);
     print_unless_repeated(prefix, &out);
-    return response->status == 404 ? EXIT_CODE_NOT_FOUND : EXIT_CODE_REFUSED;
+    return response->status == 404    ? EXIT_CODE_NOT_FOUND
+           : is_about_query(response) ? EXIT_CODE_USAGE
+                                      : EXIT_CODE_REFUSED;
 }

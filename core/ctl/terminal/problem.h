@@ -19,6 +19,8 @@ enum exit_code {
 /* `prefix` (NULL: none) names the object: "jobs.yaml:3: job \"x\"". Escapes control characters. */
 void complain(const char *prefix, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void complain_lines(const struct buffer *lines); /* as complain for each line; they must be escaped already */
+/* Until it gets NULL, all messages are appended to `sink` instead. */
+void complain_into(struct buffer *sink);
 int complain_error(const char *prefix, const struct error *err); /* returns the matching exit code */
 int complain_usage(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

@@ -9,7 +9,13 @@
 
 #include "ctl/terminal/text.h"
 
-enum { ROWS_DEFAULT = 24, COLUMNS_DEFAULT = 80, SCREEN_BYTES_MAX = 1 << 20 };
+enum {
+    ROWS_DEFAULT = 24,
+    COLUMNS_DEFAULT = 80,
+    TAB_COLUMNS = 8,
+    SCREEN_BYTES_MAX = 1 << 20,
+    SEQUENCE_MS = 50 /* between the bytes of one key */
+};
 
 static struct termios before;
 static bool is_raw;
@@ -52,6 +58,7 @@ bool screen_open(void)
     if (is_raw) {
         struct termios raw = before;
         raw.c_lflag &= (tcflag_t) ~(ICANON | ECHO);
+        raw.c_cc[VSUSP] = _POSIX_VDISABLE; /* the shell would get this screen, without a cursor */
         is_raw = tcsetattr(STDIN_FILENO, TCSANOW, &raw) == 0;
     }
     handle(SIGINT, on_end);
@@ -80,7 +87,7 @@ bool screen_has_new_size(void)
     return has_new_size != 0;
 }
 
-static void measure(unsigned *ret_rows, unsigned *ret_columns)
+void screen_measure(unsigned *ret_rows, unsigned *ret_columns)
 {
     struct winsize size;
     bool is_known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 && size.ws_col > 0;
@@ -95,18 +102,25 @@ static size_t colour_size(const char *at, const char *end)
     return stop != NULL ? (size_t)(stop - at) + 1 : 0;
 }
 
-static void append_cut(struct buffer *out, const char *line, const char *end, unsigned columns)
+void screen_append_cut(struct buffer *out, struct bytes line, unsigned left, unsigned columns)
 {
-    for (size_t used = 0; line < end;) {
-        size_t size = colour_size(line, end);
-        if (size == 0) {
-            size = utf8_sequence_size(line, (size_t)(end - line));
-            size = size > 0 ? size : 1;
-            used += text_width(line, size);
+    const char *text = line.data;
+    for (size_t at = 0, used = 0, size; at < line.size; at += size) {
+        if ((size = colour_size(text + at, text + line.size)) > 0) {
+            if (used <= left + columns || size == strlen("\x1b[0m")) /* behind the cut, colours only end */
+                buffer_append(out, text + at, size);
+            continue;
         }
-        if (used <= columns || *line == '\x1b') /* colours behind the cut end those before it */
-            buffer_append(out, line, size);
-        line += size;
+        size = utf8_sequence_size(text + at, line.size - at);
+        size = size > 0 ? size : 1;
+        const size_t begin = used;
+        used += text[at] == '\t' ? TAB_COLUMNS - used % TAB_COLUMNS : size > 1 ? text_width(text + at, size) : 1;
+        if (used <= left || used > left + columns)
+            continue;
+        if (text[at] == '\t' || begin < left)
+            buffer_appendf(out, "%*s", (int)(used - (begin < left ? left : begin)), "");
+        else
+            buffer_append(out, text + at, size);
     }
 }
 
@@ -117,15 +131,15 @@ void screen_draw(const struct buffer *text)
     struct buffer out;
     const char *at = text->data, *end = at + text->size;
     has_new_size = 0;
-    measure(&rows, &columns);
+    screen_measure(&rows, &columns);
     buffer_init(&out, SCREEN_BYTES_MAX);
     buffer_append_string(&out, "\x1b[H");
     for (unsigned row = 0; row < rows && at < end; row++) {
         const char *line_end = memchr(at, '\n', (size_t)(end - at));
         line_end = line_end != NULL ? line_end : end;
         buffer_append_string(&out, row > 0 ? "\r\n" : "");
-        append_cut(&out, at, line_end, columns);
-        buffer_append_string(&out, clear_line);
+        buffer_append_string(&out, clear_line); /* behind a full line, it would erase the last character */
+        screen_append_cut(&out, (struct bytes){at, (size_t)(line_end - at)}, 0, columns);
         at = line_end < end ? line_end + 1 : end;
     }
     buffer_append_string(&out, clear_rest);
@@ -134,12 +148,55 @@ void screen_draw(const struct buffer *text)
     buffer_deinit(&out);
 }
 
-void screen_wait(int other, int timeout_ms, char *ret_key)
+/* --- keys --- */
+
+/* -1: none came in time. */
+static int read_byte(int other, int timeout_ms)
 {
     struct pollfd files[] = {{.fd = is_raw ? STDIN_FILENO : -1, .events = POLLIN}, {.fd = other, .events = POLLIN}};
-    *ret_key = 0;
+    uint8_t byte;
     if (poll(files, 2, timeout_ms) <= 0 || files[0].revents == 0)
-        return;
-    if (read(STDIN_FILENO, ret_key, 1) != 1)
-        is_over = 1; /* the terminal is gone */
+        return -1;
+    if (read(STDIN_FILENO, &byte, 1) == 1)
+        return byte;
+    is_over = 1; /* the terminal is gone */
+    return -1;
+}
+
+/* Behind ESC: "[A", "OA", "[5~" or "[1;5A". Nothing: the key Esc. */
+static enum screen_key read_sequence(void)
+{
+    int byte = read_byte(-1, SEQUENCE_MS), first = 0;
+    if (byte != '[' && byte != 'O')
+        return byte < 0 || byte == '\x1b' ? SCREEN_KEY_BACK : SCREEN_KEY_NONE;
+    for (int count = 0; (byte = read_byte(-1, SEQUENCE_MS)) >= '0' && byte <= '?'; count++)
+        first = count == 0 ? byte : count == 1 && byte != ';' ? 0 : first; /* two digits: a function key */
+    if (byte >= 'A' && byte <= 'D')
+        return (enum screen_key)(SCREEN_KEY_UP + byte - 'A');
+    switch (byte == '~' ? first : byte) {
+    case '5':
+        return SCREEN_KEY_PAGE_UP;
+    case '6':
+        return SCREEN_KEY_PAGE_DOWN;
+    case 'H':
+    case '1':
+    case '7':
+        return SCREEN_KEY_HOME;
+    case 'F':
+    case '4':
+    case '8':
+        return SCREEN_KEY_END;
+    default:
+        return SCREEN_KEY_NONE;
+    }
+}
+
+void screen_wait_key(int other, int timeout_ms, enum screen_key *ret_key)
+{
+    const int byte = read_byte(other, timeout_ms);
+    *ret_key = byte == '\x1b'                   ? read_sequence()
+               : byte == '\n' || byte == '\r'   ? SCREEN_KEY_ENTER
+               : byte == '\b' || byte == '\x7f' ? SCREEN_KEY_BACK
+               : byte > 0                       ? (enum screen_key)byte
+                                                : SCREEN_KEY_NONE;
 }

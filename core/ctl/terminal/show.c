@@ -52,6 +52,16 @@ void show_elapsed(int64_t ms, char out[RELATIVE_TEXT_SIZE])
         (void)snprintf(out, RELATIVE_TEXT_SIZE, "%" PRId64 "h%" PRId64 "m", ms / hour_ms, ms % hour_ms / minute_ms);
 }
 
+void show_bytes(int64_t bytes, char out[RELATIVE_TEXT_SIZE])
+{
+    static const char *const units[] = {"B", "kB", "MB", "GB", "TB"};
+    double value = (double)bytes;
+    size_t unit = 0;
+    for (; value >= 999.5 && unit + 1 < sizeof units / sizeof *units; unit++)
+        value /= 1000;
+    (void)snprintf(out, RELATIVE_TEXT_SIZE, "%.*f %s", unit > 0 && value < 9.95, value, units[unit]);
+}
+
 /* --- JSON --- */
 
 static void append_indent(struct buffer *out, int depth)

@@ -15,6 +15,8 @@ enum { RELATIVE_TEXT_SIZE = 24 };
 void show_relative(int64_t at_ms, int64_t now_ms, char out[RELATIVE_TEXT_SIZE]);
 /* "850ms", "12.3s", "4m10s", "2h5m" */
 void show_elapsed(int64_t ms, char out[RELATIVE_TEXT_SIZE]);
+/* "512 B", "40 kB", "1.5 GB" */
+void show_bytes(int64_t bytes, char out[RELATIVE_TEXT_SIZE]);
 
 /* Writes indented JSON. Characters that could affect a terminal become \u escapes, which keep the value. */
 void show_json(const cJSON *value, struct buffer *out);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "ctl/terminal/text.h"
+#include "ctl/terminal/output.h"
 
 enum { COLUMN_GAP = 2, CELLS_FIRST = 256 };
 
@@ -112,13 +113,13 @@ void style_append(struct buffer *out, enum cell_style style, bool colour, const 
     buffer_append_string(out, colour ? colours[CELL_PLAIN] : "");
 }
 
-/* The size of the colour that style_append has written at `at`; 0: there is none. */
+/* The size of the colour that style_append or an output filter has written at `at`; 0: there is none. */
 static size_t colour_size(const char *at, size_t size)
 {
     for (size_t i = 0; i < sizeof colours / sizeof *colours; i++)
         if (strlen(colours[i]) <= size && memcmp(at, colours[i], strlen(colours[i])) == 0)
             return strlen(colours[i]);
-    return 0;
+    return output_style_size(at, size);
 }
 
 void style_make_safe(struct buffer *text, bool colour)

@@ -40,7 +40,7 @@ void table_print(const struct table *table, bool colour, struct buffer *out);
 /* Appends text in the colour of a cell, for output without a table. */
 void style_append(struct buffer *out, enum cell_style style, bool colour, const char *text, size_t size);
 /* The last step before a terminal: escapes whatever a command has left unsafe, as text_append_escaped does. `colour`:
- * keeps the colours of style_append. */
+ * keeps the colours of style_append and of ctl/terminal/output.h. */
 void style_make_safe(struct buffer *text, bool colour);
 
 #endif

@@ -6,6 +6,7 @@
 #include "ctl/commands/cron/cron.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/terminal/show.h"
+#include "ctl/commands/selection.h"
 
 static bool is_any(const cJSON *group)
 {
@@ -77,7 +78,7 @@ static int order(struct invocation *invocation, const cJSON *body, const cJSON *
     return code;
 }
 
-static int run_cron_release(struct invocation *invocation)
+static int release_jobs(struct invocation *invocation)
 {
     cJSON *body = NULL, *preview = NULL;
     int code = cron_body(invocation, "jobs", &body);
@@ -100,10 +101,14 @@ static int run_cron_release(struct invocation *invocation)
     return code;
 }
 
+static int run_cron_release(struct invocation *invocation)
+{
+    return arguments_has(&invocation->arguments, "tag") ? selection_run(invocation, SELECT_ADOPTED_JOBS, release_jobs)
+                                                        : release_jobs(invocation);
+}
+
 static const struct flag cron_release_flags[] = {
-    {"all", 0, FLAG_SWITCH, NULL, "all adopted jobs"},
-    CRON_HOSTS_FLAG,
-    CRON_CHANGE_FLAGS,
+    TAG_INSTEAD_FLAG, {"all", 0, FLAG_SWITCH, NULL, "all adopted jobs"}, CRON_HOSTS_FLAG, CRON_CHANGE_FLAGS,
     END_OF_FLAGS,
 };
 

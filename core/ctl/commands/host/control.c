@@ -6,6 +6,8 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
+#include "ctl/client/newest_run.h"
+#include "ctl/commands/selection.h"
 
 static int run_execution_hosts(struct invocation *invocation)
 {
@@ -20,8 +22,7 @@ static int run_execution_hosts(struct invocation *invocation)
         return code;
     api_path(&path, "executions", id, "/hosts");
     host_query_patterns(&path, patterns);
-    if (arguments_has(arguments, "status"))
-        query_append(&path, "status", arguments_text(arguments, "status"));
+    selection_query(arguments, "status", "status", &path);
     code = path.failed == STATUS_OK
                ? rest_list(invocation, path.data, "hosts", arguments_number(arguments, "limit", 0), &answer)
                : complain_usage("the filters are too long");
@@ -37,7 +38,7 @@ static int control(struct invocation *invocation, const char *tail, const char *
 {
     char id[REFERENCE_SIZE];
     cJSON *run = NULL;
-    int code = resolve_execution(invocation, invocation->arguments.operands[0], id);
+    int code = resolve_run(invocation, invocation->arguments.operands[0], RUN_CHOICE_OPEN, id);
     if (code == EXIT_CODE_OK)
         code = host_call(invocation, "POST", "executions", id, tail, NULL, &run);
     if (code == EXIT_CODE_OK)

@@ -9,6 +9,7 @@
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
+#include "ctl/commands/selection.h"
 
 enum { RUNS_DEFAULT = 50, CELL_WIDTH_MAX = 60 };
 
@@ -155,8 +156,7 @@ static int run_host_runs(struct invocation *invocation)
     if (arguments_has(arguments, "job") &&
         (code = resolve_job(invocation, arguments_text(arguments, "job"), job)) == EXIT_CODE_OK)
         query_append(&path, "job", job);
-    if (arguments_has(arguments, "status"))
-        query_append(&path, "status", arguments_text(arguments, "status"));
+    selection_query(arguments, "status", "status", &path);
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "runs", arguments_number(arguments, "limit", RUNS_DEFAULT), &answer);
     if (code == EXIT_CODE_OK)

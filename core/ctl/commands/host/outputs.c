@@ -11,6 +11,7 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "ctl/terminal/output.h"
 
 enum {
     BRIEF_READS = 20,       /* outputs of single hosts */
@@ -320,12 +321,12 @@ static void write_heading(const cJSON *group, enum outputs_extent extent, struct
 }
 
 /* The indent keeps a host from writing the heading of another one. */
-static void append_indented(struct buffer *out, const char *text)
+static void append_indented(struct buffer *out, const char *text, bool colour)
 {
     while (*text != '\0') {
         const size_t size = strcspn(text, "\n");
         buffer_append_string(out, size > 0 ? "  " : "");
-        text_append_safe(out, text, size, TEXT_KEEP_LINES);
+        output_append(out, text, size, colour);
         buffer_append_char(out, '\n');
         text += size + (text[size] == '\n');
     }
@@ -340,7 +341,7 @@ static void append_group(struct invocation *invocation, const char *id, const cJ
     text_append_safe(&safe, heading.data, heading.size, TEXT_ONE_LINE);
     style_append(out, show_status_style(member_string(group, "status")), invocation->colour, safe.data, safe.size);
     buffer_append_char(out, '\n');
-    append_indented(out, text_of(group, "output"));
+    append_indented(out, text_of(group, "output"), invocation->colour);
     if (member_true(group, "output_truncated")) {
         buffer_appendf(out, "(%s; see chronosctl run output %s --host ",
                        member_string(group, "output") != NULL ? "the output is shortened" : "the output was not read",

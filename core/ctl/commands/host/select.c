@@ -9,6 +9,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "state/hosts/match.h"
+#include "ctl/commands/selection.h"
 
 enum { QUERY_PATTERNS_MAX = 16 }; /* with more, chronosctl filters the list itself */
 
@@ -83,8 +84,7 @@ static int list_matching(struct invocation *invocation, const cJSON *patterns, b
     api_path(&path, "hosts", NULL, NULL);
     if (!is_long)
         host_query_patterns(&path, patterns);
-    if (arguments_has(arguments, "status"))
-        query_append(&path, "status", arguments_text(arguments, "status"));
+    selection_query(arguments, "status", "status", &path);
     if (arguments_has(arguments, "joined-with"))
         query_append(&path, "token", arguments_text(arguments, "joined-with"));
     int code = is_filtered ? append_tag_filters(invocation, &path) : EXIT_CODE_OK;

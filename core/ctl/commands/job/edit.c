@@ -222,9 +222,11 @@ static int run_job_create(struct invocation *invocation)
     const char *flag = first_job_flag(invocation);
     if (arguments_has(arguments, "file"))
         arguments_take_operands(arguments, "file");
+    else if (arguments->operand_count == 1 && flag != NULL && !arguments_has(arguments, "name"))
+        arguments_take_operands(arguments, "name");
     else if (arguments->operand_count > 0)
         return complain_usage("unexpected argument \"%s\": write --name for the name of a job, or -f for a file",
-                              arguments->operands[0]);
+                              arguments->operands[arguments->operand_count > 1 && !arguments_has(arguments, "name")]);
     if (!arguments_has(arguments, "file"))
         return flag != NULL ? create_from_flags(invocation)
                             : complain_usage("job create needs --name, --schedule and --command, --webhook or "
@@ -441,7 +443,7 @@ static int run_job_update(struct invocation *invocation)
 const struct command command_job_create = {
     .group = "job",
     .name = "create",
-    .operands = "[-f FILE...]",
+    .operands = "NAME or -f FILE...",
     .operands_max = ARGUMENTS_MAX,
     .flags = job_flags,
     .run = run_job_create,
@@ -450,7 +452,7 @@ const struct command command_job_create = {
         "Examples:\n"
         "  chronosctl job create --name nightly --schedule '0 4 * * *' --timezone Europe/Berlin --command 'make report'\n"
         "  chronosctl job create --name ping --schedule '@every 30s' --webhook https://example.com/ping --method POST\n"
-        "  chronosctl job create --name trim --schedule @weekly --command 'fstrim -a' --hosts 'web-*' --placement all\n"
+        "  chronosctl job create trim --schedule @weekly --command 'fstrim -a' --hosts 'web-*' --placement all\n"
         "  chronosctl job create -f jobs.yaml --dry-run\n"
         "\n"
         "A file holds one job, a list of jobs, or \"jobs:\" with a list. YAML files may have several documents:\n"

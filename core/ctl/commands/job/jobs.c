@@ -15,6 +15,7 @@
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "ctl/commands/selection.h"
 
 enum { LONG_LIST = 10000, UPCOMING_SHOWN = 5, KEY_WIDTH = 18 };
 
@@ -173,8 +174,7 @@ static void add_wide_cells(struct table *table, const cJSON *job)
     table_cell(table, CELL_PLAIN, member_string(job, "id"));
 }
 
-/* "0 2 * * *", "after extract, load", or both. */
-static void append_causes(const cJSON *job, struct buffer *out)
+void append_causes(const cJSON *job, struct buffer *out)
 {
     const cJSON *parents = cJSON_GetObjectItemCaseSensitive(job, "depends_on"), *parent;
     const char *schedule = member_string(job, "schedule");
@@ -238,8 +238,7 @@ static int run_job_list(struct invocation *invocation)
         {"health", "health"}, {"last-status", "last_status"}, {"node", "node"}, {"sort", "sort"}};
     int code = job_list_path(invocation, &path);
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
-        if (arguments_has(&invocation->arguments, flags[i][0]))
-            query_append(&path, flags[i][1], arguments_text(&invocation->arguments, flags[i][0]));
+        selection_query(&invocation->arguments, flags[i][0], flags[i][1], &path);
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "jobs", limit, &answer);
     buffer_deinit(&path);
@@ -342,6 +341,38 @@ static void append_approval(const cJSON *approval, struct buffer *text)
             buffer_appendf(text, "%s%s", shown[i][1], member_string(approval, shown[i][0]));
 }
 
+/* "processor 1.2s, peak memory 34 MB" */
+static void append_usage(const cJSON *usage, struct buffer *out)
+{
+    const int64_t cpu_ms = member_int(usage, "cpu_ms", -1), bytes = member_int(usage, "peak_memory_bytes", -1);
+    char text[RELATIVE_TEXT_SIZE];
+    if (cpu_ms >= 0) {
+        show_elapsed(cpu_ms, text);
+        buffer_appendf(out, "processor %s%s", text, bytes >= 0 ? ", " : "");
+    }
+    if (bytes >= 0) {
+        show_bytes(bytes, text);
+        buffer_appendf(out, "peak memory %s", text);
+    }
+}
+
+/* "at risk: extract is due 2027-01-01T06:00:00.000Z (in 2h), expected 2027-01-01T06:20:00.000Z (in 2h)" */
+static void append_deadline(struct invocation *invocation, const cJSON *deadline, struct buffer *out)
+{
+    static const char *const times[][2] = {
+        {"at", " is due "}, {"expected_at", ", expected "}, {"completed_at", ", done "}};
+    const char *job = member_string(deadline, "job_name");
+    for (const char *at = member_string(deadline, "state"); *at != '\0'; at++)
+        buffer_append_char(out, *at == '_' ? ' ' : *at);
+    buffer_appendf(out, ": %s", job != NULL ? job : "it");
+    for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
+        if (member_string(deadline, times[i][0]) == NULL)
+            continue;
+        buffer_append_string(out, times[i][1]);
+        append_exact_time(invocation, member_string(deadline, times[i][0]), out);
+    }
+}
+
 void append_member(struct invocation *invocation, const cJSON *member)
 {
     struct buffer text, *out = &invocation->out;
@@ -371,6 +402,11 @@ void append_member(struct invocation *invocation, const cJSON *member)
         append_join(member, &text);
     else if (strcmp(member->string, "approval") == 0 && member_string(member, "state") != NULL)
         append_approval(member, &text);
+    else if (strcmp(member->string, "usage") == 0 &&
+             (cJSON_HasObjectItem(member, "cpu_ms") || cJSON_HasObjectItem(member, "peak_memory_bytes")))
+        append_usage(member, &text);
+    else if (strcmp(member->string, "deadline") == 0 && member_string(member, "state") != NULL)
+        append_deadline(invocation, member, &text);
     else if (strcmp(member->string, "waits_for") == 0)
         append_lock_wait(member, &text);
     else if (string != NULL)
@@ -542,7 +578,7 @@ static int delete_job(struct invocation *invocation, const char *text)
     return EXIT_CODE_OK;
 }
 
-static int run_job_delete(struct invocation *invocation)
+static int delete_jobs(struct invocation *invocation)
 {
     const struct arguments *arguments = &invocation->arguments;
     const int code = for_each_job(invocation, delete_job);
@@ -551,6 +587,11 @@ static int run_job_delete(struct invocation *invocation)
         copies_warn_of_deleted(invocation, jobs);
     cJSON_Delete(jobs);
     return code;
+}
+
+static int run_job_delete(struct invocation *invocation)
+{
+    return selection_run(invocation, SELECT_JOBS_TO_DELETE, delete_jobs);
 }
 
 static int post_to_job(struct invocation *invocation, const char *text, const char *action, const char *done)
@@ -587,14 +628,24 @@ static int disable_job(struct invocation *invocation, const char *text)
     return post_to_job(invocation, text, "/disable", "disabled");
 }
 
-static int run_job_enable(struct invocation *invocation)
+static int enable_jobs(struct invocation *invocation)
 {
     return for_each_job(invocation, enable_job);
 }
 
-static int run_job_disable(struct invocation *invocation)
+static int run_job_enable(struct invocation *invocation)
+{
+    return selection_run(invocation, SELECT_JOBS, enable_jobs);
+}
+
+static int disable_jobs(struct invocation *invocation)
 {
     return for_each_job(invocation, disable_job);
+}
+
+static int run_job_disable(struct invocation *invocation)
+{
+    return selection_run(invocation, SELECT_JOBS, disable_jobs);
 }
 
 static int renew_ping_url(struct invocation *invocation, const char *text)
@@ -602,9 +653,14 @@ static int renew_ping_url(struct invocation *invocation, const char *text)
     return post_to_job(invocation, text, "/renew-ping-url", "has a new ping URL");
 }
 
-static int run_job_renew_ping_url(struct invocation *invocation)
+static int renew_ping_urls(struct invocation *invocation)
 {
     return for_each_job(invocation, renew_ping_url);
+}
+
+static int run_job_renew_ping_url(struct invocation *invocation)
+{
+    return selection_run(invocation, SELECT_PING_JOBS, renew_ping_urls);
 }
 
 /* --- upcoming, validate-schedule --- */
@@ -700,11 +756,12 @@ static int run_validate_schedule(struct invocation *invocation)
 
 /* --- flags and help --- */
 
-static const struct flag job_list_flags[] = {
+const struct flag job_list_flags[] = {
     JOB_FILTER_FLAGS,
-    {"health", 0, FLAG_TEXT, "STATES",
+    {"health", 0, FLAG_LIST, "STATES",
      "only jobs with this health, or one of several: failing,blocked,held,missed,..."},
-    {"last-status", 0, FLAG_TEXT, "STATUS", "only jobs whose last run has this status: failed, success, ..."},
+    {"last-status", 0, FLAG_LIST, "STATUSES",
+     "only jobs whose last run has one of these: failed,timeout,...; also --status"},
     {"node", 0, FLAG_TEXT, "NODE", "only jobs whose last run was on this node"},
     {"sort", 0, FLAG_TEXT, "FIELD", "name (default), created_at, last_run (the newest first) or next_run"},
     {"limit", 0, FLAG_NUMBER, "N", "show at most N jobs (default: all)"},
@@ -738,7 +795,10 @@ const struct command command_job_get = {
                "  chronosctl job get nightly -o yaml > nightly.yaml\n",
 };
 
+static const struct flag tag_flags[] = {TAG_INSTEAD_FLAG, END_OF_FLAGS};
 static const struct flag delete_flags[] = {
+    TAG_INSTEAD_FLAG,
+    {"yes", 'y', FLAG_SWITCH, NULL, "with --tag: delete without asking"},
     {"cancel", 0, FLAG_SWITCH, NULL, "also cancel active runs"},
     {"keep-cron-line", 0, FLAG_SWITCH, NULL, "leave the line of an adopted job a comment, so that nothing runs it"},
     END_OF_FLAGS,
@@ -748,11 +808,10 @@ const struct command command_job_delete = {
     .group = "job",
     .name = "delete",
     .operands = "JOB...",
-    .operands_min = 1,
     .operands_max = ARGUMENTS_MAX,
     .flags = delete_flags,
     .run = run_job_delete,
-    .summary = "Delete jobs without asking",
+    .summary = "Delete jobs; asks only with --tag",
     .details = "Active runs continue, unless you add --cancel. An adopted job gives its line back to cron.\n"
                "\n"
                "Example:\n"
@@ -763,8 +822,8 @@ const struct command command_job_enable = {
     .group = "job",
     .name = "enable",
     .operands = "JOB...",
-    .operands_min = 1,
     .operands_max = ARGUMENTS_MAX,
+    .flags = tag_flags,
     .run = run_job_enable,
     .summary = "Enable jobs, so that their schedules run them",
     .details = "Due times that passed while a job was disabled do not count as missed.\n",
@@ -774,20 +833,23 @@ const struct command command_job_disable = {
     .group = "job",
     .name = "disable",
     .operands = "JOB...",
-    .operands_min = 1,
     .operands_max = ARGUMENTS_MAX,
+    .flags = tag_flags,
     .run = run_job_disable,
     .summary = "Disable jobs, so that their schedules do not run them",
     .details = "Runs that have started continue. Queued runs are skipped, unless a user requested them.\n"
-               "You can still trigger the jobs.\n",
+               "You can still trigger the jobs.\n"
+               "\n"
+               "Example:\n"
+               "  chronosctl job disable --tag team=backend\n",
 };
 
 const struct command command_job_renew_ping_url = {
     .group = "job",
     .name = "renew-ping-url",
     .operands = "JOB...",
-    .operands_min = 1,
     .operands_max = ARGUMENTS_MAX,
+    .flags = tag_flags,
     .run = run_job_renew_ping_url,
     .summary = "Give jobs a new ping URL",
     .details = "The old URL stops working at once.\n",

@@ -38,6 +38,8 @@ void append_member(struct invocation *invocation, const cJSON *member);
 void append_open_runs(const cJSON *counts, struct buffer *out);
 /* `waits_for` of a run: "lock db, held by backup". */
 void append_lock_wait(const cJSON *wait, struct buffer *out);
+/* "0 2 * * *", "after extract, load", or both; `out` must be empty. */
+void append_causes(const cJSON *job, struct buffer *out);
 /* "role=web,dc=2"; `out` must be empty. */
 void append_tags(const cJSON *tags, struct buffer *out);
 /* The list placement.hosts of a job as the server shows it; NULL: the job runs on nodes. */

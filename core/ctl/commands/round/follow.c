@@ -110,13 +110,13 @@ static bool report_changes(const cJSON *round, const cJSON *before)
 static void redraw(const struct invocation *invocation, const cJSON *round)
 {
     struct buffer text;
-    char key;
+    enum screen_key key;
     buffer_init(&text, OUT_BYTES_MAX);
     draw(invocation, round, false, &text);
     if (text.failed == STATUS_OK)
         screen_draw(&text);
     buffer_deinit(&text);
-    screen_wait(-1, is_large(round) ? REDRAW_LARGE_MS : REDRAW_MS, &key);
+    screen_wait_key(-1, is_large(round) ? REDRAW_LARGE_MS : REDRAW_MS, &key);
 }
 
 static int read_again(struct invocation *invocation, const char *id, cJSON **round, cJSON **before)

@@ -6,10 +6,11 @@
 #include "ctl/commands/round/round.h"
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/show.h"
+#include "ctl/commands/selection.h"
 
 enum { LIST_DEFAULT = 50, CELL_WIDTH_MAX = 60 };
 
-static int list_rounds(struct invocation *invocation, const char *job, const char *status, int64_t limit, cJSON **ret)
+static int list_rounds(struct invocation *invocation, const char *job, bool has_filters, int64_t limit, cJSON **ret)
 {
     char reference[REFERENCE_SIZE];
     struct buffer path;
@@ -19,9 +20,12 @@ static int list_rounds(struct invocation *invocation, const char *job, const cha
     api_path(&path, "rounds", NULL, NULL);
     if (job != NULL)
         query_append(&path, "job", reference);
-    if (status != NULL)
-        query_append(&path, "status", status);
-    code = rest_list(invocation, path.data, "rounds", limit, ret);
+    if (has_filters) {
+        selection_query(&invocation->arguments, "status", "status", &path);
+        code = append_tag_filters(invocation, &path);
+    }
+    if (code == EXIT_CODE_OK)
+        code = rest_list(invocation, path.data, "rounds", limit, ret);
     buffer_deinit(&path);
     return code;
 }
@@ -32,7 +36,7 @@ int round_resolve(struct invocation *invocation, const char *text, char ret[REFE
     cJSON *answer;
     if (strncmp(text, prefix, sizeof prefix - 1) == 0)
         return resolve_execution(invocation, text, ret);
-    int code = list_rounds(invocation, text, NULL, 1, &answer);
+    int code = list_rounds(invocation, text, false, 1, &answer);
     if (code != EXIT_CODE_OK)
         return code;
     const char *id = member_string(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "rounds"), 0), "id");
@@ -82,7 +86,7 @@ static int run_round_list(struct invocation *invocation)
     const struct arguments *arguments = &invocation->arguments;
     const cJSON *round;
     cJSON *answer;
-    int code = list_rounds(invocation, arguments_text(arguments, "job"), arguments_text(arguments, "status"),
+    int code = list_rounds(invocation, arguments_text(arguments, "job"), true,
                            arguments_number(arguments, "limit", LIST_DEFAULT), &answer);
     if (code != EXIT_CODE_OK)
         return code;
@@ -149,7 +153,8 @@ static int run_round_cancel(struct invocation *invocation)
 
 static const struct flag list_flags[] = {
     {"job", 'j', FLAG_TEXT, "JOB", "only rounds with a step of this job, also its single runs"},
-    {"status", 0, FLAG_TEXT, "STATUS", "pending, running, success, failed, cancelled or skipped"},
+    {"status", 0, FLAG_LIST, "STATUSES", "any of pending,running,success,failed,cancelled,skipped"},
+    {"tag", 0, FLAG_LIST, "KEY=VALUE", "only rounds with a step whose job has this tag; repeatable, all must match"},
     {"limit", 0, FLAG_NUMBER, "N", "show at most N rounds, the newest first (default 50)"},
     WIDE_FLAG,
     END_OF_FLAGS,

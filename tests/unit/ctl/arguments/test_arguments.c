@@ -169,12 +169,16 @@ static void test_refused(void **state)
     assert_refused("edit|job|nightly", "unknown command \"edit\"; did you mean \"job edit\"?");
     assert_refused("rm|jobs|nightly", "did you mean \"job delete\"?");
     assert_refused("diff|-f|jobs.yaml", "did you mean \"job diff\"?");
-    assert_refused("logs|exec_01k5", "did you mean \"run output\"?");
+    assert_refused("logs|exec_01k5", "did you mean \"job logs\" or \"run output\"?");
+    assert_refused("job|history|nightly", "did you mean \"run list JOB\"");
+    assert_refused("execution|retry|nightly", "did you mean \"run replay\"?");
+    assert_refused("resume", "did you mean \"pause delete\"");
+    assert_refused("job|create|--cron|x", "did you mean --schedule?");
     assert_refused("job|run|nightly", "did you mean \"job trigger\"?");
     assert_refused("run|nightly", "did you mean \"job trigger\"? See also chronosctl run --help");
     assert_refused("run|job|nightly", "did you mean \"job trigger\"?");
     assert_refused("run|lst", "did you mean \"list\"?");
-    assert_refused("job|pause", "see chronosctl pause --help");
+    assert_refused("job|pause", "did you mean \"pause set JOB\"");
     assert_refused("list", "unknown command \"list\"; see chronosctl --help");
     assert_refused("host|token", "host token needs a command: create, list, revoke");
     assert_refused("host|key|renew", "unknown command \"renew\"; host key has: get, rotate");

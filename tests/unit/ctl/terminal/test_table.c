@@ -1,7 +1,7 @@
 #include "ctl/terminal/table.h"
 
 #include "../check.h"
-#include "ctl/terminal/text.h"
+#include "ctl/terminal/output.h"
 
 static void test_width(void **state)
 {
@@ -133,11 +133,45 @@ static void test_no_rows(void **state)
     table_deinit(&table);
 }
 
+static void assert_output(const char *text, bool colour, const char *expected)
+{
+    struct buffer out, plain;
+    struct output_filter filter = {.colour = false};
+    buffer_init(&out, 1 << 20);
+    buffer_init(&plain, 1 << 20);
+    output_append(&out, text, strlen(text), colour);
+    style_make_safe(&out, colour);
+    assert_string_equal(out.data, expected);
+    buffer_clear(&out);
+    output_append(&plain, text, strlen(text), false);
+    for (const char *at = text; *at != '\0'; at++)
+        output_filter_feed(&filter, &out, at, 1);
+    output_filter_end(&filter, &out);
+    assert_string_equal(out.data, plain.data);
+    buffer_deinit(&out);
+    buffer_deinit(&plain);
+}
+
+static void test_output(void **state)
+{
+    char endless[OUTPUT_SEQUENCE_MAX + 8] = "\x1b]";
+    (void)state;
+    assert_output("\x1b[31mx\ny\x1b[39mz", true, "\x1b[0;31mx\x1b[0m\n\x1b[0;31my\x1b[0mz");
+    assert_output("\x1b[1;4;38;5;999;48:2::1:2:3mx\x1b[22;24;49my", true,
+                  "\x1b[0;1;4;38;5;255;48;2;1;2;3mx\x1b[0m\x1b[0;38;5;255my\x1b[0m");
+    assert_output("\x1b[5;7;8;58;5;1mx\x1b[?1my\x1b[38;2m", true, "xy");
+    assert_output("\x1b[31mx\x1b[2J\x1b(By\x1b]8;;url\x1b\\z\x1b]0;t\a\xc3\xa4", false, "xyz\xc3\xa4");
+    assert_output("x\r\ny\rz\b\xc2\x9b\xc3\x1b]open\nx\x1b[", false, "x\ny\\rz\\x08\\u{009b}\\xc3\nx");
+    memset(endless + 2, 'x', OUTPUT_SEQUENCE_MAX + 1);
+    assert_output(endless, false, "x");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_width), cmocka_unit_test(test_safe), cmocka_unit_test(test_filter),
-        cmocka_unit_test(test_table), cmocka_unit_test(test_cut),  cmocka_unit_test(test_no_rows),
+        cmocka_unit_test(test_output),  cmocka_unit_test(test_width), cmocka_unit_test(test_safe),
+        cmocka_unit_test(test_filter),  cmocka_unit_test(test_table), cmocka_unit_test(test_cut),
+        cmocka_unit_test(test_no_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

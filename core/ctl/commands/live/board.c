@@ -1,0 +1,200 @@
+#include "ctl/commands/live/live.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "ctl/client/newest_run.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/executions.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/commands/overview.h"
+#include "ctl/terminal/show.h"
+
+enum { CELL_WIDTH_MAX = 70, ROWS_LEAST = 2, TABLE_LINES = 2 /* an empty line and the head */, PATH_SIZE = 160 };
+
+struct section {
+    const char *const *columns;
+    const char *nothing; /* in place of an empty table */
+    const char *key;     /* the member that a row opens */
+    void (*add_row)(struct invocation *invocation, struct table *table, const cJSON *row);
+};
+
+/* --- rows --- */
+
+static void add_duration(struct table *table, int64_t ms)
+{
+    char text[RELATIVE_TEXT_SIZE] = "";
+    if (ms >= 0)
+        show_elapsed(ms, text);
+    table_cell(table, CELL_PLAIN, text);
+}
+
+static void add_open(struct invocation *invocation, struct table *table, const cJSON *run)
+{
+    const bool is_running = member_is(run, "status", "running");
+    const bool is_late = !is_running && overview_is_late(run, invocation->now_ms);
+    table_cell(table, CELL_PLAIN, member_string(run, "job_name"));
+    table_cell(table, is_late ? CELL_BAD : CELL_BUSY, is_running ? "running" : is_late ? "late" : "waiting");
+    time_cell(invocation, table, run, is_running ? "started_at" : "scheduled_time");
+    add_duration(table, member_int(run, "typical_ms", -1));
+    time_cell(invocation, table, run, "expected_at");
+    table_cell(table, CELL_PLAIN, member_string(run, member_string(run, "host") != NULL ? "host" : "node_id"));
+    add_result_cell(table, run);
+}
+
+static void add_coming(struct invocation *invocation, struct table *table, const cJSON *job)
+{
+    struct buffer schedule;
+    buffer_init(&schedule, CELL_TEXT_MAX);
+    append_causes(job, &schedule);
+    table_cell(table, CELL_PLAIN, member_string(job, "name"));
+    time_cell(invocation, table, job, "next_run");
+    table_cell(table, show_status_style(member_string(job, "last_status")), member_string(job, "last_status"));
+    table_cell(table, CELL_PLAIN, schedule.data);
+    buffer_deinit(&schedule);
+}
+
+static void add_ended(struct invocation *invocation, struct table *table, const cJSON *run)
+{
+    const cJSON *usage = cJSON_GetObjectItemCaseSensitive(run, "usage");
+    char memory[RELATIVE_TEXT_SIZE] = "";
+    if (member_int(usage, "peak_memory_bytes", -1) >= 0)
+        show_bytes(member_int(usage, "peak_memory_bytes", 0), memory);
+    table_cell(table, CELL_PLAIN, member_string(run, "job_name"));
+    table_cell(table, show_status_style(member_string(run, "status")), member_string(run, "status"));
+    time_cell(invocation, table, run, "completed_at");
+    add_elapsed_cell(invocation, table, run);
+    add_duration(table, member_int(usage, "cpu_ms", -1));
+    table_cell(table, CELL_PLAIN, memory);
+    add_result_cell(table, run);
+}
+
+static const struct section open_runs = {
+    (const char *const[]){"NOW", "STATUS", "SINCE", "USUALLY", "ENDS", "ON", "NOTE", NULL},
+    "No run is running or waiting.", "id", add_open};
+static const struct section coming = {(const char *const[]){"COMING", "STARTS", "LAST STATUS", "SCHEDULE", NULL},
+                                      "No run is coming.", "name", add_coming};
+static const struct section ended = {
+    (const char *const[]){"ENDED", "STATUS", "WHEN", "DURATION", "CPU", "MEMORY", "RESULT", NULL}, "No run has ended.",
+    "id", add_ended};
+
+/* --- reading --- */
+
+static bool is_shown(const cJSON *row)
+{
+    return !run_awaits_ping(row) && (member_string(row, "status") != NULL || member_string(row, "next_run") != NULL);
+}
+
+/* Moves the rows of one page to `rows`. */
+static bool read_rows(struct invocation *invocation, const char *list, const char *query, int limit, cJSON *rows)
+{
+    char path[PATH_SIZE];
+    cJSON *answer = NULL, *row;
+    (void)snprintf(path, sizeof path, "/api/v1/%s?%s&limit=%d", list, query, limit);
+    const int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path}, &answer, NULL);
+    while ((row = cJSON_DetachItemFromArray(cJSON_GetObjectItemCaseSensitive(answer, list), 0)) != NULL)
+        if (!is_shown(row) || !cJSON_AddItemToArray(rows, row))
+            cJSON_Delete(row);
+    cJSON_Delete(answer);
+    return code == EXIT_CODE_OK;
+}
+
+/* --- writing --- */
+
+static void add_target(struct board *board, int line, const char *name)
+{
+    if (name == NULL || board->count == BOARD_TARGETS_MAX)
+        return;
+    board->targets[board->count].line = line;
+    (void)snprintf(board->targets[board->count++].name, BOARD_NAME_SIZE, "%s", name);
+}
+
+/* The line of a job that needs attention begins with its name. It opens the run that shows the problem. */
+static void add_attention_targets(struct board *board, const cJSON *items, const struct buffer *text)
+{
+    const cJSON *item = cJSON_GetArrayItem(items, 0);
+    int line = 0;
+    for (const char *at = text->data, *end; item != NULL && at != NULL && (end = strchr(at, '\n')) != NULL;
+         at = end + 1, line++) {
+        const char *name = member_string(item, "job_name");
+        const char *run = member_string(cJSON_GetObjectItemCaseSensitive(item, "execution"), "id");
+        const size_t size = strcspn(at, " \xe2\n"); /* a long name is cut with an ellipsis */
+        if (name == NULL || size == 0 || strncmp(at, name, size) != 0 || (name[size] != '\0' && at[size] != '\xe2'))
+            continue;
+        add_target(board, line, run != NULL ? run : name);
+        item = item->next;
+    }
+}
+
+/* Shows at most `room` lines below the head. `more`: the last one may count the rest. */
+static void append_section(struct board *board, struct invocation *invocation, const struct section *section,
+                           const cJSON *rows, int room, struct buffer *text)
+{
+    const int count = cJSON_GetArraySize(rows), first = pager_count_lines(text) + TABLE_LINES;
+    const bool tells_rest = section == &open_runs && count > room;
+    struct table table;
+    int shown = 0;
+    buffer_append_char(text, '\n');
+    if (count == 0) {
+        buffer_appendf(text, "%s\n", section->nothing);
+        return;
+    }
+    table_init(&table, section->columns);
+    table.cell_width_max = CELL_WIDTH_MAX;
+    for (const cJSON *row = rows->child; row != NULL && shown < room - tells_rest; row = row->next) {
+        section->add_row(invocation, &table, row);
+        add_target(board, first + shown++, member_string(row, section->key));
+    }
+    table_print(&table, invocation->colour, text);
+    table_deinit(&table);
+    if (tells_rest)
+        buffer_append_string(text, "and more; press a\n");
+}
+
+/* The rows that a table gets if it may take `part` of `parts` of the free lines, with `tables` still to come. */
+static int room_for(const struct board *board, const struct buffer *text, int tables, int part, int parts)
+{
+    const int room = (pager_height() - pager_count_lines(text) - tables * TABLE_LINES) * part / parts;
+    return board->shows_all || room > BOARD_ROWS_MAX ? BOARD_ROWS_MAX : room > ROWS_LEAST ? room : ROWS_LEAST;
+}
+
+static void append_tables(struct board *board, struct invocation *invocation, struct buffer *text)
+{
+    cJSON *open = cJSON_CreateArray(), *jobs = cJSON_CreateArray(), *runs = cJSON_CreateArray();
+    bool is_read = read_rows(invocation, "executions", "status=running&overview=true", BOARD_ROWS_MAX, open) &&
+                   read_rows(invocation, "executions", "status=pending&overview=true", BOARD_ROWS_MAX, open);
+    int room = board->shows_all ? 2 * BOARD_ROWS_MAX : room_for(board, text, 3, 1, 2);
+    if (is_read)
+        append_section(board, invocation, &open_runs, open, room, text);
+    room = room_for(board, text, 2, 1, 2);
+    if ((is_read = is_read && read_rows(invocation, "jobs", "sort=next_run", room, jobs)))
+        append_section(board, invocation, &coming, jobs, room, text);
+    room = room_for(board, text, 1, 1, 1);
+    if (is_read && read_rows(invocation, "executions", "status=success,failed,timeout,cancelled,lost", room, runs))
+        append_section(board, invocation, &ended, runs, room, text);
+    cJSON_Delete(open);
+    cJSON_Delete(jobs);
+    cJSON_Delete(runs);
+}
+
+void board_read(struct board *board, struct invocation *invocation, struct buffer *text)
+{
+    const int jobs = pager_height() / 6 + ROWS_LEAST;
+    char message[OVERVIEW_MESSAGE_SIZE] = "";
+    struct overview overview;
+    board->count = 0;
+    buffer_clear(text);
+    if (overview_read(invocation, board->shows_all || jobs > BOARD_ROWS_MAX ? BOARD_ROWS_MAX : jobs, &overview,
+                      message) != EXIT_CODE_OK) {
+        buffer_appendf(text, "%s\n", message);
+        return;
+    }
+    if (board->starts_per_second >= 0)
+        overview.starts_per_second = board->starts_per_second;
+    overview_append(invocation, &overview, text);
+    add_attention_targets(board, cJSON_GetObjectItemCaseSensitive(overview.attention, "attention"), text);
+    overview_deinit(&overview);
+    complain_into(text);
+    append_tables(board, invocation, text);
+    complain_into(NULL);
+}
