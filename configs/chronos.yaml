@@ -77,6 +77,7 @@ storage:
   #executions_per_job: 100
   #executions_kept: 10
   #executions_max_bytes: 4GiB
+  #trends_max_bytes: 256MiB
 
 plugins:
   # Folder of the plugins. Default: ../lib/chronos/plugins, relative to the program.

@@ -47,6 +47,7 @@ storage:
   executions_per_job: 100
   executions_kept: 10
   executions_max_bytes: 4GiB
+  trends_max_bytes: 256MiB
 
 plugins:
   load: []

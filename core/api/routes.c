@@ -46,6 +46,8 @@ static const struct route *const tables[] = {
     job_params_routes,
     backfill_routes,
     schedule_routes,
+    /* trends/ */
+    trend_routes,
     /* calls/ */
     call_add_routes,
     call_list_routes,

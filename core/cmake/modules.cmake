@@ -9,6 +9,8 @@ set(chronos_cold_sources
   "execute/(crash_notes|message)"
   "job/(advice|autonomous|calls|field_errors|notifier|ping|reference_users|resource)"
   "run/(copies|drain|instances|node_sandbox|reattach|strikes|trial)"
+  "api/trends/"
+  "state/trends/(change|sweep)"
   "state/(check|inventory|pause|restores)"
   "state/apply/(approval|backfill|credential|drain|level|pause|ping|removed|resources|restore|rewind|strikes|upgrade)"
   "state/apply/(pipelines/(cancel|people|resume)|rounds/(alerts|message))")

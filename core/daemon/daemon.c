@@ -294,6 +294,7 @@ static enum status open_scheduler(struct node *node, struct error *err)
         .executions_per_job = config->storage.executions_per_job,
         .executions_kept = config->storage.executions_kept,
         .executions_max_bytes = (uint64_t)config->storage.executions_max_bytes,
+        .trends_max_bytes = (uint64_t)config->storage.trends_max_bytes,
         .selects = leader_selects_job,
         .read_label = leader_read_label,
         .team_of = leader_team_of,

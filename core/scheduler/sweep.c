@@ -25,6 +25,8 @@ static void write_sweep(struct scheduler *s, const struct sweep *sweep, int64_t 
         sweep_add_audit(&bytes, s->config.audit_retention_ms > 0 ? now_ms - s->config.audit_retention_ms : 0);
     if (s->now.feature_level >= 3 && s->config.executions_kept > 0)
         sweep_add_kept(&bytes, s->config.executions_kept);
+    if (s->now.feature_level >= 3 && s->config.trends_max_bytes > 0)
+        sweep_add_trends(&bytes, s->config.trends_max_bytes);
     buffer_append(&s->arena, bytes.data, bytes.size);
     if (bytes.failed != STATUS_OK)
         s->arena.failed = bytes.failed;

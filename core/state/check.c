@@ -8,6 +8,7 @@
 #include "state/hosts/keys_internal.h"
 #include "state/rows/audit.h"
 #include "state/state_internal.h"
+#include "state/trends/row.h"
 #include "state/inventory/keys_internal.h"
 
 struct check {
@@ -16,6 +17,7 @@ struct check {
     struct state_contents contents;
     struct state_meta meta;
     uint64_t keys_counted; /* sum of idempotency_counts over all principals */
+    uint64_t trends_bytes;
     struct {
         uint64_t id; /* 0: none yet */
         char hash[AUDIT_HASH_TEXT_SIZE];
@@ -355,11 +357,13 @@ static void check_relations(struct check *c, struct bytes key, struct bytes row)
 
 static void check_row(struct check *c, struct bytes key, struct bytes row)
 {
+    const bool is_trend = c->table == STATE_TRENDS && is_trend_key(key);
     struct error problem;
     c->contents.row_bytes += key.size + row.size;
+    c->trends_bytes += is_trend ? key.size + row.size : 0;
     if (state_check_row(c->table, key, row, &problem) != STATUS_OK)
         tell_row(c, key, &problem);
-    else
+    else if (!is_trend) /* its job may be deleted */
         check_relations(c, key, row);
 }
 
@@ -407,6 +411,8 @@ static enum status check_tables(struct check *c)
         compare_count(c, "meta", "jobs", c->meta.jobs_count, c->contents.rows[STATE_JOBS]);
         compare_count(c, "meta", "executions", c->meta.executions_count, c->contents.rows[STATE_EXECUTIONS]);
         compare_count(c, "meta", "idempotency keys", c->meta.idempotency_count, keys);
+        if (c->contents.problems == 0) /* a damaged row has no size */
+            compare_count(c, "meta", "bytes of trends", c->meta.trends_bytes, c->trends_bytes);
         compare_count(c, "idempotency_counts", "idempotency keys", c->keys_counted, keys);
     }
     return status;

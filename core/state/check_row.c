@@ -7,6 +7,7 @@
 #include "state/rows/alerts.h"
 #include "state/rows/audit.h"
 #include "state/state_internal.h"
+#include "state/trends/row.h"
 #include "state/inventory/keys_internal.h"
 
 static enum status wrong_key(struct bytes key, size_t expected, struct error *err)
@@ -291,6 +292,8 @@ enum status state_check_row(enum state_table table, struct bytes key, struct byt
     assert(table < STATE_TABLE_COUNT);
     if (table == STATE_CALLS)
         return calls_check_row(key, row, err);
+    if (table == STATE_TRENDS && is_trend_key(key))
+        return trends_check_row(key, row, err);
     if (table == STATE_INVENTORY && is_inventory_key(key))
         return inventory_check_row(key, row, err);
     if (table == STATE_COPIES)

@@ -431,6 +431,13 @@ void sweep_add_kept(struct buffer *command, uint32_t count)
     command_add_field(command, COMMAND_FIELD_KEPT, (struct bytes){value, sizeof value});
 }
 
+void sweep_add_trends(struct buffer *command, uint64_t max_bytes)
+{
+    uint8_t value[8];
+    store_le64(value, max_bytes);
+    command_add_field(command, COMMAND_FIELD_TRENDS, (struct bytes){value, sizeof value});
+}
+
 void node_gone_encode(const struct node_gone *command, struct buffer *out)
 {
     put_header(out, COMMAND_NODE_GONE);

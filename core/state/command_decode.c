@@ -43,7 +43,7 @@ static uint16_t own_count(enum command_type type)
     if (type == COMMAND_JOB_PUT)
         return COMMAND_FIELD_SHOWN - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_SWEEP)
-        return COMMAND_FIELD_KEPT - COMMAND_FIELD_OWN + 1;
+        return COMMAND_FIELD_TRENDS - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_PING)
         return COMMAND_FIELD_RID - COMMAND_FIELD_OWN + 1;
     if (type == COMMAND_FOLLOW)

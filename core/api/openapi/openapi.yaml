@@ -325,6 +325,13 @@ routes:
     summary: Due times that got no run, newest first
     takes: limit cursor
     "200": MissedPage
+  GET /api/v1/jobs/{job}/trends:
+    id: getJobTrends
+    summary: Results, durations and lateness of a job, day by day
+    query:
+      since: text - the first day (UTC), such as 2027-01-01, or a time on it; default 29 days before until
+      until: text - the last day; default today
+    "200": Trends
   GET /api/v1/jobs/{job}/attention:
     id: getJobAttention
     summary: Whether a job needs attention, and why
@@ -1290,6 +1297,33 @@ types:
     time: time
     reason: calendar|paused
     calendar?: text
+  Trends:
+    since: text - the first day
+    until: text - the last day
+    days: list of TrendDay - those with runs, oldest first
+    edits: list of TrendEdit
+    change: TrendChange or null - the newest lasting change of the duration
+  TrendDay:
+    day: text
+    runs: integer
+    results: map of integer - runs by status
+    duration_ms?: TrendValues - of successes
+    late_ms?: TrendValues
+    output_bytes?: TrendValues - of successes
+    cpu_ms?: TrendValues - of successes
+    peak_memory_bytes?: TrendValues
+    unusual: integer
+  TrendValues:
+    min?: integer
+    median?: integer
+    max?: integer
+  TrendEdit:
+    at: time
+    version: integer
+  TrendChange:
+    since: text - a day
+    from_ms: integer
+    to_ms: integer
   MissedPage:
     missed: list of Missed
     next_cursor: text or null

@@ -30,6 +30,7 @@ extern const struct route host_routes[], host_token_routes[], host_run_routes[],
     copy_change_routes[];
 extern const struct route cron_routes[];
 extern const struct route search_routes[];
+extern const struct route trend_routes[];
 extern const struct route call_add_routes[], call_list_routes[], call_change_routes[];
 extern const struct route round_read_routes[], round_change_routes[];
 extern const struct route ping_routes[], job_list_routes[], edit_routes[], export_routes[], import_routes[],

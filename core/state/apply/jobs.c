@@ -8,6 +8,7 @@
 #include "state/calls/apply_internal.h"
 #include "state/rows/members.h"
 #include "state/rows/recall.h"
+#include "state/trends/apply_internal.h"
 
 /* --- the current job --- */
 
@@ -435,6 +436,8 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
         status = copies_follow_edit(a, &job->spec, &put->spec, &job->marks, resets_mark);
     if (!status)
         status = store_new_version(a, job, &put->spec, &row);
+    if (!status && !is_notifier(put->spec.name))
+        status = trends_mark_edit(a, row.serial, row.version);
     if (!status)
         status = settle_counts(a, &job->spec, &put->spec);
     if (!status)
@@ -546,6 +549,8 @@ static enum status remove_job(struct apply *a, struct job *job)
         status = delete_name(a, job->spec.name);
     if (!status)
         status = forget_rules(a, &job->spec);
+    if (!status)
+        status = trends_forget_job(a, job->row.serial, job->row.created_ms);
     if (!status)
         status = publish_deleted(a, job);
     if (!status)

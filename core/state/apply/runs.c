@@ -6,6 +6,7 @@
 #include "state/apply/rounds/rounds_internal.h"
 #include "state/calls/apply_internal.h"
 #include "state/rows/recall.h"
+#include "state/trends/apply_internal.h"
 
 /* --- ends of runs --- */
 
@@ -125,6 +126,8 @@ enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_
         status = apply_delete(a, STATE_FAILED, KEY_BYTES(run->execution));
     if (!status)
         status = put_execution(a, run, end);
+    if (!status)
+        status = trends_recount_run(a, run, end, stored.status);
     return status ? status : put_failed(a, run, end->status);
 }
 
@@ -159,6 +162,8 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
         status = put_execution(a, run, end);
     if (!status)
         status = put_failed(a, run, end->status);
+    if (!status && !marks->deleted)
+        status = trends_count_run(a, run, end);
     if (status)
         return status;
     marks->executions++;

@@ -1,9 +1,11 @@
-/* SWEEP: deletes old runs, dropped ranges, idempotency keys and rows of `audit`, oldest first, in limited steps.
+/* SWEEP: deletes old runs, dropped ranges, idempotency keys, rows of `audit` and trends, oldest first, in limited
+ * steps.
  */
 #include <string.h>
 
 #include "state/apply/pipelines/pipelines.h"
 #include "state/history.h"
+#include "state/trends/apply_internal.h"
 
 static bool is_beyond_bytes(const struct apply *a, const struct sweep *sweep)
 {
@@ -328,17 +330,19 @@ static enum status sweep_audit(struct apply *a, bool *ret_more)
 }
 
 /* After the last execution, the sweep continues while there are expired keys, rows of deleted rounds, or rows of
- * `audit` that are too old. */
+ * `audit` or trends that are too old. */
 static enum status sweep_rest(struct apply *a)
 {
-    bool more_keys, more_audit = false, more_rounds = false;
+    bool more_keys, more_audit = false, more_rounds = false, more_trends = false;
     struct id *next = &a->result->sweep_next;
     enum status status = idempotency_expire(a, SWEEP_DELETE_MAX, &more_keys);
     if (!status)
         status = sweep_audit(a, &more_audit);
     if (!status && a->is_level_3)
         status = rounds_sweep(a, &more_rounds);
-    if (!status && (more_keys || more_audit || more_rounds) && id_is_zero(next))
+    if (!status)
+        status = trends_sweep(a, &more_trends);
+    if (!status && (more_keys || more_audit || more_rounds || more_trends) && id_is_zero(next))
         memset(next->bytes, 0xff, sizeof next->bytes);
     return status;
 }

@@ -1,7 +1,7 @@
 /* Trends (feature level 3): one row for each job and day (UTC) that had runs or edits.
  *
  * A run counts when it ends, on the day of its due time. A backfill or replay of an older time counts on the day on
- * which it ended. Rows stay for TRENDS_DAYS_MAX days, or until the job is deleted. Notifiers have none. */
+ * which it was created. Rows stay for TRENDS_DAYS_MAX days, or until the job is deleted. Notifiers have none. */
 #ifndef CHRONOS_STATE_TRENDS_TRENDS_H
 #define CHRONOS_STATE_TRENDS_TRENDS_H
 

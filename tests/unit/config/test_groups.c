@@ -169,8 +169,9 @@ static void test_groups_refused(void **state)
         {"storage: {LMDB: {}}", "chronos.yaml:1: storage.LMDB: no storage plugin has such a name; use 1 to 63 of a-z, "
                                 "0-9, "
                                 "\"_\" and \"-\""},
-        {"storage: {lmdb: 5}", "chronos.yaml:1: storage.lmdb: unknown key; known here are: backend, log_dir, min_free, "
-                               "execution_retention, executions_per_job, executions_kept, executions_max_bytes"},
+        {"storage: {lmdb: 5}",
+         "chronos.yaml:1: storage.lmdb: unknown key; known here are: backend, log_dir, min_free, "
+         "execution_retention, executions_per_job, executions_kept, executions_max_bytes, trends_max_bytes"},
         {"storage: {log_dirs: {}}", "chronos.yaml:1: storage.log_dirs: unknown key; did you mean \"log_dir\"?"},
         {"storage: {lmbd: {map_size: 1GiB}}",
          "chronos.yaml:1: storage.lmbd: storage.backend is \"lmdb\": one of the two is mistyped"},

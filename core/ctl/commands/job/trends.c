@@ -1,0 +1,210 @@
+/* job trends: a job's days as a table with bars. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "ctl/client/resolve.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/executions.h"
+#include "ctl/terminal/show.h"
+
+enum { BAR_WIDTH = 16, DAY_TEXT_LENGTH = 10, NOTES_SIZE_MAX = 1024 };
+
+static const cJSON *member(const cJSON *object, const char *name)
+{
+    return cJSON_GetObjectItemCaseSensitive(object, name);
+}
+
+/* -1: the day has none. */
+static int64_t figure(const cJSON *day, const char *measure, const char *name)
+{
+    return member_int(member(day, measure), name, -1);
+}
+
+static void time_cell(struct table *table, int64_t ms)
+{
+    char text[RELATIVE_TEXT_SIZE] = "";
+    if (ms >= 0)
+        show_elapsed(ms, text);
+    table_cell(table, CELL_PLAIN, text);
+}
+
+static void size_cell(struct table *table, int64_t bytes)
+{
+    char text[DURATION_TEXT_SIZE] = "";
+    if (bytes >= 0)
+        size_round(bytes, text);
+    table_cell(table, CELL_PLAIN, text);
+}
+
+static void bar_cell(struct table *table, int64_t ms, int64_t longest_ms)
+{
+    static const char full[] = "████████████████", *const parts[] = {"", "▏", "▎", "▍", "▌", "▋", "▊", "▉"};
+    const int eighths = ms < 0 ? 0 : 1 + (int)((8 * BAR_WIDTH - 1) * (double)ms / (double)longest_ms);
+    table_cellf(table, CELL_PLAIN, "%.*s%s", eighths / 8 * (int)strlen("█"), full, parts[eighths % 8]);
+}
+
+static bool is_on_day(const cJSON *edit, const char *day)
+{
+    const char *at = member_string(edit, "at");
+    return at != NULL && day != NULL && strncmp(at, day, DAY_TEXT_LENGTH) <= 0;
+}
+
+/* Takes the edits up to this day from *edit on: a day without runs has no line. */
+static void notes_cell(struct table *table, const cJSON *day, const cJSON **edit)
+{
+    struct buffer text;
+    const cJSON *result;
+    enum cell_style style = CELL_PLAIN;
+    int64_t version = 0;
+    buffer_init(&text, NOTES_SIZE_MAX);
+    cJSON_ArrayForEach(result, member(day, "results")) {
+        if (result->string == NULL || strcmp(result->string, "success") == 0)
+            continue;
+        buffer_appendf(&text, ", %.0f %s", result->valuedouble, result->string);
+        style = show_status_style(result->string) == CELL_BAD ? CELL_BAD : style;
+    }
+    if (member_int(day, "unusual", 0) > 0)
+        buffer_appendf(&text, ", %" PRId64 " unusual", member_int(day, "unusual", 0));
+    for (; *edit != NULL && is_on_day(*edit, member_string(day, "day")); *edit = (*edit)->next)
+        version = member_int(*edit, "version", 0);
+    if (version > 0)
+        buffer_appendf(&text, ", edited (version %" PRId64 ")", version);
+    table_cell(table, style, text.size > 2 ? text.data + 2 : NULL);
+    buffer_deinit(&text);
+}
+
+static int show_days(struct invocation *invocation, const cJSON *answer)
+{
+    static const char *const headers[] = {"DAY",    "RUNS", "MEDIAN", "",      "LONGEST", "LATE",
+                                          "OUTPUT", "CPU",  "MEMORY", "NOTES", NULL};
+    const cJSON *day, *edit = cJSON_GetArrayItem(member(answer, "edits"), 0);
+    struct table table;
+    int64_t longest_ms = 1;
+    cJSON_ArrayForEach(day, member(answer, "days"))
+        if (figure(day, "duration_ms", "median") > longest_ms)
+            longest_ms = figure(day, "duration_ms", "median");
+    table_init(&table, headers);
+    cJSON_ArrayForEach(day, member(answer, "days")) {
+        table_cell(&table, CELL_PLAIN, member_string(day, "day"));
+        table_cellf(&table, CELL_PLAIN, "%" PRId64, member_int(day, "runs", 0));
+        time_cell(&table, figure(day, "duration_ms", "median"));
+        bar_cell(&table, figure(day, "duration_ms", "median"), longest_ms);
+        time_cell(&table, figure(day, "duration_ms", "max"));
+        time_cell(&table, figure(day, "late_ms", "median"));
+        size_cell(&table, figure(day, "output_bytes", "median"));
+        time_cell(&table, figure(day, "cpu_ms", "median"));
+        size_cell(&table, figure(day, "peak_memory_bytes", "max"));
+        notes_cell(&table, day, &edit);
+    }
+    return invocation_table(invocation, &table);
+}
+
+/* The newest edit on the day of the change or on the day before; 0: none. */
+static int64_t version_at(const cJSON *answer, const char *day)
+{
+    char text[TIME_TEXT_SIZE];
+    struct error ignored;
+    const cJSON *edit;
+    int64_t day_ms, at_ms, version = 0;
+    const int64_t one_day_ms = 24 * 60 * 60 * 1000;
+    (void)snprintf(text, sizeof text, "%.10sT00:00:00Z", day);
+    if (time_parse(text, strlen(text), &day_ms, &ignored) != STATUS_OK)
+        return 0;
+    cJSON_ArrayForEach(edit, member(answer, "edits"))
+        if (member_time(edit, "at", &at_ms) && at_ms >= day_ms - one_day_ms && at_ms < day_ms + one_day_ms)
+            version = member_int(edit, "version", 0);
+    return version;
+}
+
+static void show_change(struct buffer *out, const cJSON *answer)
+{
+    const cJSON *change = member(answer, "change");
+    const char *since = member_string(change, "since");
+    const int64_t from_ms = member_int(change, "from_ms", 0), to_ms = member_int(change, "to_ms", 0);
+    char from[RELATIVE_TEXT_SIZE], to[RELATIVE_TEXT_SIZE];
+    if (since == NULL) {
+        buffer_append_string(out, cJSON_GetArraySize(member(answer, "days")) < 7
+                                      ? "\nToo few days to show a change of the duration.\n"
+                                      : "\nNo lasting change of the duration in these days.\n");
+        return;
+    }
+    show_elapsed(from_ms, from);
+    show_elapsed(to_ms, to);
+    buffer_appendf(out, "\n%s since %.10s: %s, before %s.", to_ms > from_ms ? "Slower" : "Faster", since, to, from);
+    if (version_at(answer, since) > 0)
+        buffer_appendf(out, " The job was edited then (version %" PRId64 "); see chronosctl job versions.",
+                       version_at(answer, since));
+    buffer_append_string(out, "\n");
+}
+
+static int show_trends(struct invocation *invocation, const cJSON *answer)
+{
+    if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
+        return invocation_show(invocation, answer);
+    if (cJSON_GetArraySize(member(answer, "days")) == 0) {
+        buffer_append_string(&invocation->out, "No runs in these days. --since 400d shows all that is kept.\n");
+        return EXIT_CODE_OK;
+    }
+    const int code = show_days(invocation, answer);
+    if (code == EXIT_CODE_OK)
+        show_change(&invocation->out, answer);
+    return code;
+}
+
+/* A day is one of UTC, as in the table. */
+static int append_day(struct invocation *invocation, const char *flag, struct buffer *path)
+{
+    const char *text = arguments_text(&invocation->arguments, flag);
+    int64_t ignored_ms;
+    if (text == NULL || strlen(text) != DAY_TEXT_LENGTH || strspn(text, "0123456789-") != DAY_TEXT_LENGTH)
+        return append_time_filter(invocation, flag, path, &ignored_ms);
+    query_append(path, flag, text);
+    return EXIT_CODE_OK;
+}
+
+static int run_job_trends(struct invocation *invocation)
+{
+    char reference[REFERENCE_SIZE];
+    struct buffer path;
+    cJSON *answer = NULL;
+    int code = resolve_job(invocation, invocation->arguments.operands[0], reference);
+    if (code != EXIT_CODE_OK)
+        return code;
+    api_path(&path, "jobs", reference, "/trends");
+    code = append_day(invocation, "since", &path);
+    if (code == EXIT_CODE_OK)
+        code = append_day(invocation, "until", &path);
+    if (code == EXIT_CODE_OK)
+        code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &answer, NULL);
+    if (code == EXIT_CODE_OK)
+        code = show_trends(invocation, answer);
+    buffer_deinit(&path);
+    cJSON_Delete(answer);
+    return code;
+}
+
+static const struct flag trends_flags[] = {
+    {"since", 0, FLAG_TEXT, "TIME", "the first day: 2027-01-31, or 90d for 90 days ago (default: 30 days)"},
+    {"until", 0, FLAG_TEXT, "TIME", "the last day (default: today)"},
+    END_OF_FLAGS,
+};
+
+const struct command command_job_trends = {
+    .group = "job",
+    .name = "trends",
+    .operands = "JOB",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = trends_flags,
+    .run = run_job_trends,
+    .summary = "Show a job's results and durations day by day, and since when it is slower",
+    .details =
+        "Days are those of UTC, and reach back 400 days. Durations, OUTPUT and CPU are those of successes. LATE, "
+        "OUTPUT and CPU are medians, and MEMORY is the peak.\n"
+        "\n"
+        "Example:\n"
+        "  chronosctl job trends nightly --since 90d\n",
+};
