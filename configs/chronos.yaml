@@ -77,6 +77,7 @@ storage:
   #executions_per_job: 100
   #executions_kept: 10
   #executions_max_bytes: 4GiB
+  # Trends reach back 400 days, or less if they exceed this size.
   #trends_max_bytes: 256MiB
 
 plugins:

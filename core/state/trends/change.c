@@ -69,18 +69,20 @@ static bool lasts(struct points before, struct points after, struct trend_change
 {
     const bool is_up = change->to_ms > change->from_ms;
     int64_t usual[7];
-    uint32_t moved = 0;
+    const int64_t part = has_moved(change->from_ms, change->to_ms, is_up, 2) ? 4 : 6;
+    uint32_t moved = 0, first = 0;
     for (uint32_t weekday = 0; weekday < 7; weekday++)
         usual[weekday] = median_from(before, weekday, 0);
     for (uint32_t i = after.count; i-- > 0;) {
         const struct trend_point *point = &after.at[i];
         const int64_t from_ms = usual[point->day % 7] >= 0 ? usual[point->day % 7] : change->from_ms;
-        if (has_moved(from_ms, point->median_ms, is_up, 6)) {
+        if (has_moved(from_ms, point->median_ms, is_up, part)) {
             moved++;
-            change->since_day = point->day;
+            first = i;
         }
     }
-    return moved >= AFTER_MIN && 4 * moved >= 3 * after.count;
+    change->since_day = after.at[first].day;
+    return moved >= AFTER_MIN && 4 * moved >= 3 * (after.count - first);
 }
 
 static bool changes_at(struct points points, uint32_t split, struct trend_change *ret)

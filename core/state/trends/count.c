@@ -45,6 +45,7 @@ static bool can_be_late(const struct open_run *run)
 static void add_result(struct trend_row *row, const struct open_run *run, const struct run_end *end)
 {
     row->results[end->status]++;
+    row->unusual += end->unusual != NULL;
     for (uint32_t i = 0; i < run->history_count; i++)
         if (sketch_clamp(run->history[i].usage.peak_memory_bytes) > row->peak_memory_bytes)
             row->peak_memory_bytes = sketch_clamp(run->history[i].usage.peak_memory_bytes);

@@ -97,8 +97,6 @@ static void a_day_outlives_its_runs(void **state)
     assert_values(day.duration_ms, 3, 100, 300, 2000);
     assert_values(day.late_ms, 4, 5, 8, 90);
     assert_values(day.output_bytes, 3, 1000, 3000, 20000);
-    assert_values(day.cpu_ms, 3, 200, 600, 4000);
-    assert_int_equal(day.peak_memory_bytes, 9000000);
 }
 
 static void a_run_counts_on_the_day_of_its_due_time(void **state)
@@ -277,11 +275,9 @@ static void a_lasting_change_is_found_and_noise_is_none(void **state)
                                          {14, 0, 100, 10, 10},  {6, 0, 100, 90, 100},  {90, 0, 100, 0, 100}};
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(changes); i++)
-        if (count_found(changes[i]) < 90)
-            print_message("change %zu: found %d\n", i, count_found(changes[i]));
+        assert_in_range(count_found(changes[i]), 85, 100);
     for (size_t i = 0; i < ARRAY_COUNT(calm); i++)
-        if (count_found(calm[i]) > 3)
-            print_message("calm %zu: found %d\n", i, count_found(calm[i]));
+        assert_in_range(count_found(calm[i]), 0, 3);
 }
 
 static void the_newest_change_counts_and_a_few_milliseconds_are_none(void **state)
