@@ -273,6 +273,7 @@ export const beyondExit = (run) => /^the process exited with code \d+[;:] (.*)/s
 /** Why an attempt or a run ended badly: "exit code 1", "the server answered 503" */
 export function cause(run) {
   if (run.reason === "no_ping") return "no ping came in time";
+  if ("cause" in run && run.cause === "expectation" && run.error) return run.error;
   if ("cause" in run) return run.cause.replaceAll("_", " ");
   if (run.status_code) return `the server answered ${run.status_code}`;
   const signal = run.exit_code > 128 && run.exit_code < 160 ? `, killed (signal ${run.exit_code - 128})` : "";

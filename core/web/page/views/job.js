@@ -11,6 +11,7 @@ import {act, Action, Button, cancel, Confirm, disable, enable, JobLink, joined, 
 import {Approval} from "../parts/approval.js";
 import {Backfills} from "../parts/backfills.js";
 import {Later, later} from "../parts/later.js";
+import {deadlineWords} from "../parts/notes.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
 import {Pings} from "../parts/ping.js";
 import {Join} from "../parts/round.js";
@@ -23,7 +24,7 @@ const ROWS = 12; // before "Show more"
 const OPEN = 3; // running runs in the head, and as many that wait
 
 /** Runs in a row with the same key become one entry. */
-const foldKey = (run) => (run?.status === "success" ? "success" : run?.status === "skipped" ? result(run, 0) : "");
+const foldKey = (run) => (run?.status === "success" && !run.unusual ? "success" : run?.status === "skipped" ? result(run, 0) : "");
 
 /**
  * What happened, the newest first: runs, times without a run, and changes of the job. Successes and skips in a row become one entry,
@@ -56,9 +57,9 @@ function RunRow({run, now}) {
     !run.hosts && place(run),
   ];
   return h("li", null,
-    h(Mark, {of: kind(run)}),
+    h(Mark, {of: run.unusual ? "unusual" : kind(run)}),
     h("span", {className: "at"}, (run.trigger === "schedule" ? exactly : when)(Date.parse(run.scheduled_time), now)),
-    h("a", {href: `#/runs/${run.id}`}, result(run, now)),
+    h("a", {href: `#/runs/${run.id}`}, run.unusual || result(run, now)),
     h("span", {className: "quiet"}, facts.filter(Boolean).join(", ")),
   );
 }
@@ -340,6 +341,7 @@ function OpenRuns({name, status, now}) {
       run.approval?.state === "waiting" ? h(Approval, {key: run.id, run, isNamed: true, now}) : h("p", {key: run.id, className: "notice going"},
         h("a", {href: `#/runs/${run.id}`}, h("strong", null, capital(result(run, now)))),
         `${place(run) && !run.hosts ? `, on ${place(run)}` : ""}, due ${when(Date.parse(run.scheduled_time), now)}. `,
+        run.deadline ? `${capital(deadlineWords(run.deadline, now))}. ` : run.expected_at && `Expected to end ${when(Date.parse(run.expected_at), now)}. `,
         h(Action, {onClick: () => cancel(run)}, "Cancel"),
       ),
     ),

@@ -6,6 +6,7 @@ import {PROBLEMS} from "../job-list.js";
 import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
 import {countProblems} from "../parts/health.js";
+import {Deadline, Unusual} from "../parts/outlook.js";
 import {Action, Button, disable, enable, JobLink, joined, Mark, runNow, Waiting} from "../parts/parts.js";
 import {PauseNotices, usePauses} from "../parts/pauses.js";
 import {reserve} from "./cluster.js";
@@ -20,6 +21,11 @@ const mute = (notifiers) => `${notifiers.length === 1 ? `The notifier ${notifier
 const are = (n, state) => `${number(n)} ${n === 1 ? "is" : "are"} ${state}`;
 const areLost = (n) => `${count(n, "host")} ${n === 1 ? "is" : "are"} lost`;
 
+function late(deadlines) {
+  const missed = deadlines.filter(({state}) => state === "missed").length;
+  return missed > 0 ? `${count(missed, "deadline was", "deadlines were")} missed` : `${count(deadlines.length, "deadline is", "deadlines are")} at risk`;
+}
+
 /** Copies that need a person: stages, what they are, and what that means. */
 const STRAYS = [
   ["unknown,newer", "unknown to the cluster, or newer than its job", "The hosts keep running them until you import or drop them."],
@@ -28,28 +34,31 @@ const STRAYS = [
 const straysOf = (copies) => STRAYS.map(([stages, what, more]) => ({stages, what, more, n: stages.split(",").reduce((sum, stage) => sum + (copies?.stages[stage] || 0), 0)})).filter(({n}) => n > 0);
 
 /** `counts`: jobs by health. `lost`: the number of lost hosts. */
-function headline(counts, gone, notifiers, lost, strays, approvals) {
+function headline(counts, gone, notifiers, lost, strays, {approvals = [], deadlines = [], unusual = []}) {
   const n = countProblems(counts);
   if (n > 0) return `${count(n, "job")} ${n === 1 ? "needs" : "need"} attention`;
   if (gone.length > 0) return down(gone);
+  if (deadlines.length > 0) return late(deadlines);
   if (lost > 0) return areLost(lost);
   if (notifiers.length > 0) return mute(notifiers);
   if (strays.length > 0) return "Copies on hosts need attention";
   if (approvals.length > 0) return approvals.length === 1 ? "A run waits for approval" : "Runs wait for approval";
-  if (counts.ok) return counts.paused ? "No job needs attention" : "Everything runs as planned";
+  if (counts.ok) return counts.paused || unusual.length > 0 ? "No job needs attention" : "Everything runs as planned";
   return `All jobs are ${["paused", "disabled"].filter((state) => counts[state]).join(" or ")}`;
 }
 
-function summary(counts, gone, notifiers, lost) {
+function summary(counts, gone, notifiers, lost, {deadlines = [], unusual = []}) {
   const problems = PROBLEMS.filter((state) => counts[state]).map((state) => are(counts[state], state)).join(", ");
   const {ok = 0} = counts;
   const resting = ["paused", "disabled"].filter((state) => counts[state]);
   const sentences = [
     problems,
     problems && gone.length > 0 && down(gone),
-    (problems || gone.length > 0) && lost > 0 && areLost(lost),
-    (problems || gone.length > 0 || lost > 0) && notifiers.length > 0 && mute(notifiers),
-    ok > 0 && `${count(ok, problems ? "other job" : "job")} ${ok === 1 ? "runs" : "run"} as planned`,
+    (problems || gone.length > 0) && deadlines.length > 0 && late(deadlines),
+    (problems || gone.length + deadlines.length > 0) && lost > 0 && areLost(lost),
+    (problems || gone.length + deadlines.length + lost > 0) && notifiers.length > 0 && mute(notifiers),
+    unusual.length > 0 && (unusual.length === 1 ? `A run of ${unusual[0].job_name} was unusual` : "Some runs were unusual"),
+    ok > 0 && `${count(ok, problems ? "other job" : "job")} ${deadlines.length > 0 ? `${ok === 1 ? "is" : "are"} healthy` : `${ok === 1 ? "runs" : "run"} as planned`}`,
     ...resting.map((state) => h("a", {href: `#/jobs?state=${state}`}, are(counts[state], state))),
   ];
   return sentences.some(Boolean) && h(Fragment, null, joined(sentences.filter(Boolean), ". "), ".");
@@ -156,7 +165,7 @@ function rowsOf(items) {
   return items.filter(({health}) => !parents.has(health.parent)).map((item) => ({key: item.job_id, item, blocked: below(item.job_name)}));
 }
 
-function Troubles({items, total, gone, nodes, notifiers, lostHosts, strays, now}) {
+function Troubles({items, total, gone, nodes, notifiers, lostHosts, strays, deadlines, now}) {
   const [all, setAll] = useState(false);
   const rows = rowsOf(items);
   const isCut = rows.length > FIRST && !all;
@@ -168,6 +177,7 @@ function Troubles({items, total, gone, nodes, notifiers, lostHosts, strays, now}
       strays.map((one) => h(Strays, {key: one.stages, ...one})),
       notifiers.map((notifier) => h(Mute, {key: notifier.name, notifier, now})),
       rows.slice(0, all ? undefined : FIRST).map((row) => h(Trouble, {...row, now})),
+      deadlines.map((deadline) => h(Deadline, {key: deadline.job_id, deadline, now})),
     ),
     isCut && h("p", {className: "further"}, h(Button, {onClick: () => setAll(true)}, `Show ${rows.length - FIRST} more`)),
     !isCut && total > items.length && h("p", {className: "further"}, h("a", {href: "#/jobs?state=attention"}, `All ${total} are in the list of jobs`)),
@@ -264,18 +274,18 @@ export function Overview({now}) {
   const {copies} = data.counts;
   const strays = straysOf(copies);
   if (data.counts.jobs === 0 && strays.length === 0) return h(FirstStart);
-  const {attention: items, counts: {health}, notifiers = [], lost_hosts: lostHosts = [], paused_rollouts: rollouts = [], approvals = []} = data;
+  const {attention: items, counts: {health}, notifiers = [], lost_hosts: lostHosts = [], paused_rollouts: rollouts = [], approvals = [], deadlines = [], unusual = []} = data;
   const lost = lostHosts.reduce((sum, entry) => sum + entry.count, 0);
   const gone = isLost() ? [] : nodes.filter((one) => !one.reachable && !one.draining);
   return h(Fragment, null,
-    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(health, gone, notifiers, lost, strays, approvals)),
+    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(health, gone, notifiers, lost, strays, data)),
     h("p", {className: "lead"},
       isLost()
         ? h(Fragment, null,
             "If the others reach each other, they keep running: open this page on one of them. If not, no job starts until a majority is back. Due times until then are not lost. ",
             h("a", {href: "#/cluster"}, "See the nodes"),
           )
-        : summary(health, gone, notifiers, lost),
+        : summary(health, gone, notifiers, lost, data),
     ),
     h(PauseNotices, {pauses, now}),
     approvals.length > 0 && h(Approvals, {now}),
@@ -294,7 +304,8 @@ export function Overview({now}) {
       ),
     h(Timeline, {now, chosen: chosen?.start, onChoose: (start, step) => setChosen(start && {start, step})}),
     chosen && h(Within, {key: chosen.start, ...chosen, now}),
-    items.length + gone.length + notifiers.length + lost + strays.length > 0 && h(Troubles, {items, total, gone, nodes, notifiers, lostHosts, strays, now}),
+    items.length + gone.length + notifiers.length + lost + strays.length + deadlines.length > 0 && h(Troubles, {items, total, gone, nodes, notifiers, lostHosts, strays, deadlines, now}),
+    unusual.length > 0 && h(Unusual, {runs: unusual, now}),
     h("div", {className: "two"}, h(Running, {items, open: data.counts.open_runs, now}), h(Next, {now})),
   );
 }
