@@ -33,6 +33,7 @@ class Tasks(PageCase):
             page.press("Choose the group team=web", "input")
             page.press("Disable")
             page.sees("2 jobs are disabled")
+            page.choose("Group by", "nothing")
             page.press("team=web")
             page.sees(r"(?s)2 of 4 jobs.*All\s+2\s+Need attention\s+0.*Disabled\s+2")
             page.press("c")
@@ -41,7 +42,7 @@ class Tasks(PageCase):
             page.sees("c cannot be deleted.*: d")
             page.keys("Escape")
             page.script("history.back()")
-            self.lists("team=web", "a", "c")
+            self.lists("a", "c")
 
     def test_more_jobs_than_one_answer(self):
         with Node() as node:

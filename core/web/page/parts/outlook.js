@@ -24,10 +24,10 @@ export const Unusual = ({runs, now}) =>
     h("div", {className: "title"}, h("h2", null, "Unusual runs"), h("a", {href: "#/runs?unusual=true"}, runs.length > SHOWN ? "More unusual runs" : "All unusual runs")),
     h("ul", {className: "lines"},
       runs.slice(0, SHOWN).map((run) =>
-        h("li", {key: run.execution},
+        h("li", {key: run.execution_id},
           h(Mark, {of: "unusual"}),
-          h("a", {href: `#/runs/${run.execution}`}, run.job_name),
-          h("span", null, run.unusual, h("span", {className: "quiet"}, `, ${when(Date.parse(run.scheduled_time), now)}`)),
+          h("a", {href: `#/runs/${run.execution_id}`}, run.job_name),
+          h("span", null, run.unusual, h("span", {className: "quiet"}, `, ${when(Date.parse(run.completed_at), now)}`)),
         ),
       ),
     ),

@@ -383,7 +383,7 @@ function Head({job, now}) {
   const [isLeaving, setLeaving] = useState(false);
   const needs = job.cron_entry ? "administrator" : "editor";
   const actions = h(Fragment, null,
-    !job.quarantined && h(Action, {primary: true, onClick: () => runNow(name)}, "Run now"),
+    !job.quarantined && h(Action, {primary: !job.depends_on?.length, onClick: () => runNow(name)}, "Run now"),
     pause ? h(Resume, {pause, name}) : job.enabled && h(Action, {onClick: () => setPausing(true)}, "Pause"),
     job.enabled ? h(Action, {onClick: () => disable(name)}, "Disable") : h(Action, {onClick: () => enable(name)}, "Enable"),
     h(Action, {needs, onClick: () => (location.hash = `#/jobs/${name}/edit`)}, "Edit"),

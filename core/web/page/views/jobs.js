@@ -64,20 +64,21 @@ function newest({recent: [run]}, now) {
   return result(run, now) + ago;
 }
 
-function Tags({job, onTag}) {
-  const tags = Object.entries(job.tags).map((tag) => tag.join("="));
+/** Without those that the group or the filter says already. */
+function Tags({job, view, onTag}) {
+  const tags = Object.entries(job.tags).filter(([key]) => `tag.${key}` !== view.group).map((tag) => tag.join("=")).filter((tag) => tag !== view.tag);
   return tags.length > 0 && h("small", {className: "tags quiet"},
     tags.slice(0, TAGS).map((tag) => h("button", {key: tag, type: "button", tabIndex: -1, title: `Only jobs with ${tag}`, onClick: () => onTag(tag)}, tag)), // keys have the filter "Tag"
     tags.length > TAGS && h("span", {title: tags.join(", ")}, `+${tags.length - TAGS}`),
   );
 }
 
-function Row({job, now, chosen, onChoose, onTag}) {
+function Row({job, view, now, chosen, onChoose, onTag}) {
   const {health} = job;
   return h("tr", {className: ["disabled", "paused"].includes(health.state) ? "resting" : undefined},
     may("operator") &&
       h("td", {className: "pick"}, h("input", {type: "checkbox", checked: chosen, onChange: onChoose, "aria-label": `Choose ${job.name}`})),
-    h("th", {scope: "row"}, h("a", {href: `#/jobs/${job.name}`, title: job.description || undefined}, job.name), h(Tags, {job, onTag})),
+    h("th", {scope: "row"}, h("a", {href: `#/jobs/${job.name}`, title: job.description || undefined}, job.name), h(Tags, {job, view, onTag})),
     h("td", {className: "recent"}, h(Strip, {runs: job.recent})),
     h("td", {className: "result"}, h("span", {className: "clamp"}, h(Health, {health}), health.state === "ok" && h("span", {className: "quiet"}, `, ${newest(job, now)}`))),
     h("td", {className: "usual"}, job.typical_ms === null || job.ping ? "" : about(job.typical_ms)),
@@ -132,7 +133,7 @@ function GroupHead({name, jobs, isByHealth, ...choice}) {
 }
 
 function Table({jobs, view, change, chosen, choose, now}) {
-  const row = (job) => h(Row, {key: job.id, job, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
+  const row = (job) => h(Row, {key: job.id, job, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
   const column = ([name, title, sort, words]) =>
     h("th", {key: name, scope: "col", className: name, "aria-sort": sort === view.sort ? (["last_run", "duration"].includes(sort) ? "descending" : "ascending") : undefined},
       sort ? h("button", {type: "button", title: `Sort by ${words}`, onClick: () => change({sort: sort === view.sort ? "" : sort})}, title) : title,

@@ -97,6 +97,7 @@ function Trouble({item, blocked, now}) {
   const {state, execution} = health;
   const isQuarantined = item.kind === "quarantined";
   const isOfCalls = state === "failing" && item.execution?.trigger === "call"; // a trigger would not repeat them
+  const isStep = state === "failing" && item.execution?.trigger === "dependency"; // nor repair its round
   return h("li", {className: "trouble"},
     h("div", null,
       h("h3", null, h(Mark, {of: healthMark(health)}), h(JobLink, {name})),
@@ -108,10 +109,10 @@ function Trouble({item, blocked, now}) {
       blocked.length > 0 && h("p", {className: "blocked"}, h(Mark, {of: "miss"}), "It blocks ", joined(blocked.map((one) => h(JobLink, {name: one.job_name})))),
     ),
     h("div", {className: "actions"},
-      ["failing", "missed", "silent"].includes(state) && !isQuarantined && !isOfCalls && h(Action, {onClick: () => runNow(name, execution || ""), "aria-label": `Run now: ${name}`}, "Run now"),
+      ["failing", "missed", "silent"].includes(state) && !isQuarantined && !isOfCalls && !isStep && h(Action, {onClick: () => runNow(name, execution || ""), "aria-label": `Run now: ${name}`}, "Run now"),
       isOfCalls && h("a", {className: "button", href: `#/jobs/${name}/calls`, "aria-label": `See the calls of ${name}`}, "See the calls"),
       execution && h("a", {className: "button", href: `#/runs/${execution}`, "aria-label": `See the run of ${name}`}, "See the run"),
-      execution && blocked.length > 0 && h("a", {className: "button", href: `#/rounds/${execution}`, "aria-label": `See the round of ${name}`}, "See the round"),
+      execution && (isStep || blocked.length > 0) && h("a", {className: "button", href: `#/rounds/${execution}`, "aria-label": `See the round of ${name}`}, "See the round"),
       isQuarantined && h(Action, {onClick: () => enable(name), "aria-label": `Enable ${name}`}, "Enable"),
       !isQuarantined && h(Action, {onClick: () => disable(name), "aria-label": `Disable ${name}`}, "Disable"),
     ),
