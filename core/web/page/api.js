@@ -292,7 +292,7 @@ let tabs = null;
 function shareSignIn() {
   tabs = new BroadcastChannel(`${KEY}:${location.pathname}`);
   tabs.onmessage = ({data}) => {
-    if (data.asks && token()) tabs.postMessage({token: token()});
+    if (data.asks && token() && !server.signIn) tabs.postMessage({token: token()});
     if (data.token && !token()) signIn(data.token, false);
     if (data.ended) forget();
   };

@@ -16,7 +16,7 @@ export function Pings({job: {name, ping_url: url}}) {
   const shown = useRef(null);
   const [form, setForm] = useState("URL");
   const [isAsking, setAsking] = useState(false);
-  const title = h("h2", null, "Its work runs elsewhere, and reports here");
+  const title = h("h2", null, "Where its work reports");
   if (!url) return h("section", null, title, h("p", {className: "quiet"}, "Your role may not see the ping URL."));
   const texts = snippets(wholeUrl(url));
   const renew = () => act("POST", `jobs/${name}/renew-ping-url`, undefined, () => say(`${name} has a new ping URL. Give it to the sender.`));
