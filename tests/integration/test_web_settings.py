@@ -31,7 +31,7 @@ class Settings(PageCase):
             page.sees("ops is saved")
             page.sees("failures, recoveries, long runs, silence, held jobs, deadlines at risk")
             stored = node.get("/api/v1/notifiers/ops").json
-            self.assertEqual((stored["tags"], stored["on"]), ({"team": "backend"}, ["failed", "recovered", "running_too_long", "silent", "held", "approval"]))
+            self.assertEqual((stored["tags"], stored["on"]), ({"team": "backend"}, ["failed", "recovered", "running_too_long", "silent", "held", "approval", "deadline_at_risk", "deadline_missed"]))
             page.press("Send a test message to ops")
             page.press("See the result")
             page.sees("told: .*sample")
