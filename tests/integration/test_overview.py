@@ -94,6 +94,10 @@ class Overview(TestCase):
             self.assertEqual(lines("&after=3"), (["halfdone"], True))
             self.assertEqual(lines("&after=4"), ([], True))
             self.problem(node.get(f"/api/v1/executions/{run}/output?format=lines&offset=1"), 400, "MALFORMED", "takes after")
+            first = node.get(f"/api/v1/executions/{run}/output?format=lines").json["lines"][0]
+            marks = node.get(f"/api/v1/executions/{run}/output?format=marks").json["marks"]
+            self.assertEqual(marks[0], {"offset": 0, "stream": first["stream"], "at": first["at"]})
+            self.problem(node.get(f"/api/v1/executions/{run}/output?format=marks&follow=true"), 400, "MALFORMED", "takes no offset")
 
     def test_nodes(self):
         with Cluster() as cluster:

@@ -447,7 +447,7 @@ routes:
       offset: integer 0.. - bytes to skip
       limit: integer 1..4194304 - bytes; default 1 MiB
       follow: boolean - true streams the output until the run has ended
-      format: text|lines - lines answers JSON, with the output as `lines`
+      format: text|lines|marks - lines answers JSON, with the output as `lines`; marks only its times and streams
       after: integer 0.. - lines to skip, with format=lines
     "200": OutputLines text/plain application/octet-stream
     sends: X-Chronos-Output-Total X-Chronos-Output-Complete
@@ -511,7 +511,7 @@ routes:
       offset: integer 0.. - bytes to skip
       limit: integer 1..4194304 - bytes; default 1 MiB
       follow: boolean - true streams the output until the run has ended
-      format: text|lines - lines answers JSON, with the output as `lines`
+      format: text|lines|marks - lines answers JSON, with the output as `lines`; marks only its times and streams
       after: integer 0.. - lines to skip, with format=lines
     "200": OutputLines text/plain application/octet-stream
     sends: X-Chronos-Output-Total X-Chronos-Output-Complete
@@ -1472,6 +1472,7 @@ types:
     parents?: list of ExecutionId - runs that started this one
     fencing_number?: integer - of the newest attempt, if it got locks; greater than that of each earlier holder
     typical_ms?: integer or null - with overview=true; usual duration of the job
+    has_overrides?: boolean - with overview=true on one run; true if its trigger changed `config`
     context?: any - events of a notification
     approval?: RunApproval
     params?: map of any
@@ -1529,8 +1530,13 @@ types:
     executions: list of Execution
     next_cursor: text or null
   OutputLines:
-    lines: list of OutputLine
-    complete: boolean - the output is complete
+    lines?: list of OutputLine - with format=lines
+    complete?: boolean - the output is complete
+    marks?: list of OutputMark - with format=marks, by offset
+  OutputMark:
+    offset: integer - of the first byte; the mark is for all bytes before the next one
+    stream: text or null - stdout or stderr; null if unknown
+    at: time or null
   OutputLine:
     stream: text or null - stdout or stderr; null if unknown
     at: time or null - when the line began

@@ -58,10 +58,19 @@ static enum status add_overview(struct state_view *view, const struct id *execut
     struct execution_row ended;
     uint64_t serial = 0;
     enum status status = state_get_open(view, execution, &open, err);
-    if (status == STATUS_OK)
+    bool has_overrides = false;
+    if (status == STATUS_OK) {
         serial = open.serial;
-    else if (status == STATUS_NOT_FOUND && (status = state_get_execution(view, execution, &ended, err)) == STATUS_OK)
+        has_overrides = open.overrides.size > 0;
+    } else if (status == STATUS_NOT_FOUND &&
+               (status = state_get_execution(view, execution, &ended, err)) == STATUS_OK) {
         serial = ended.serial;
+        has_overrides = ended.overrides.size > 0;
+    }
+    if (has_overrides && out->size > 0) {
+        out->size--; /* the closing brace */
+        buffer_append_string(out, ",\"has_overrides\":true}");
+    }
     return status == STATUS_OK ? run_history_add_typical(view, serial, out, err) : status;
 }
 

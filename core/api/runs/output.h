@@ -24,7 +24,8 @@ struct reading {
     struct buffer out;    /* the answer */
     uint64_t total;
     bool is_complete;
-    bool has_lines; /* the answer is a list of lines, without the first `after` ones */
+    bool has_lines;      /* the answer is a list of lines, without the first `after` ones */
+    bool has_only_marks; /* with has_lines: the answer has their times and streams, without text */
     uint64_t after;
     struct buffer marks; /* for lines: execute/output_marks.h; empty: unknown */
     bool is_asking_marks;
@@ -47,6 +48,7 @@ struct output_range output_next_range(const struct reading *reading);
 /* output_lines.c */
 enum { OUTPUT_LINES_MAX = 50000 /* of one answer */ };
 void output_write_lines(const struct reading *reading, struct buffer *out);
+void output_write_marks(const struct reading *reading, struct buffer *out);
 
 struct followers;
 struct followers *followers_new(struct api *api);  /* NULL: no memory */

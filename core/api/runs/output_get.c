@@ -22,19 +22,20 @@ static void reading_free(void *data)
 
 /* --- the query --- */
 
-/* format=lines, and `after` with it. */
+/* format=lines, and `after` with it; or format=marks. */
 static enum status parse_format(const struct http_request *request, struct reading *ret, struct error *err)
 {
     char format[8];
     int64_t after = 0;
     enum status status = STATUS_OK;
     if (http_query_get(request, "format", format, sizeof format, &status)) {
-        ret->has_lines = status == STATUS_OK && strcmp(format, "lines") == 0;
+        ret->has_only_marks = status == STATUS_OK && strcmp(format, "marks") == 0;
+        ret->has_lines = ret->has_only_marks || (status == STATUS_OK && strcmp(format, "lines") == 0);
         if (!ret->has_lines && (status != STATUS_OK || strcmp(format, "text") != 0))
-            return error_set(err, STATUS_MALFORMED, "query parameter format is text or lines");
+            return error_set(err, STATUS_MALFORMED, "query parameter format is text, lines or marks");
     }
     bool has_after = query_int(request, "after", 0, INT64_MAX, &after, &status, err);
-    if (status == STATUS_OK && has_after && !ret->has_lines)
+    if (status == STATUS_OK && has_after && (!ret->has_lines || ret->has_only_marks))
         status = error_set(err, STATUS_MALFORMED, "after needs format=lines");
     ret->after = (uint64_t)after;
     return status;
@@ -63,9 +64,11 @@ static enum status parse_query(const struct http_request *request, struct readin
     if (status == STATUS_OK && has_limit && *ret_follow)
         status = error_set(err, STATUS_MALFORMED, "limit and follow=true exclude each other");
     if (status == STATUS_OK && ret->has_lines && (has_limit || offset > 0 || *ret_follow))
-        status = error_set(err, STATUS_MALFORMED, "format=lines takes after, but no offset, limit or follow");
+        status = error_set(err, STATUS_MALFORMED,
+                           ret->has_only_marks ? "format=marks takes no offset, limit or follow"
+                                               : "format=lines takes after, but no offset, limit or follow");
     if (ret->has_lines)
-        limit = OUTPUT_MAX;
+        limit = ret->has_only_marks ? 1 : OUTPUT_MAX;
     ret->attempt = (uint32_t)attempt;
     ret->offset =
         (uint64_t)offset < OUTPUT_MARKS_AT ? (uint64_t)offset : OUTPUT_MARKS_AT - 1; /* no output is as long */
@@ -110,7 +113,7 @@ static void answer_output(struct api *api, struct http_token token, struct readi
     if (reading->has_lines) {
         struct buffer lines;
         buffer_init(&lines, API_ANSWER_MAX);
-        output_write_lines(reading, &lines);
+        (reading->has_only_marks ? output_write_marks : output_write_lines)(reading, &lines);
         answer_json(api, token, 200, &lines, NULL);
         return;
     }

@@ -1,4 +1,5 @@
-/* Output as lines, for ?format=lines. A line has the time and the stream of its first byte. */
+/* Output as lines, for ?format=lines. A line has the time and the stream of its first byte. ?format=marks has only
+ * the times and streams. */
 #include "api/runs/output.h"
 
 #include <chronos/host.h>
@@ -11,15 +12,39 @@ static const char *stream_name(uint8_t stream)
     return stream == CHRONOS_STREAM_STDOUT ? "stdout" : stream == CHRONOS_STREAM_STDERR ? "stderr" : NULL;
 }
 
-static void write_line(struct json_writer *w, const struct output_mark *mark, const char *text, size_t size)
+static void write_mark(struct json_writer *w, const struct output_mark *mark)
 {
     const char *stream = mark != NULL ? stream_name(mark->stream) : NULL;
-    json_object_begin(w);
     if (stream != NULL)
         json_member_string(w, "stream", stream);
     else
         json_member_null(w, "stream");
     json_member_time(w, "at", mark != NULL ? mark->at_ms : 0);
+}
+
+void output_write_marks(const struct reading *reading, struct buffer *out)
+{
+    struct json_writer w = json_writer_on(out);
+    struct output_marks marks;
+    (void)output_marks_decode(buffer_bytes(&reading->marks), &marks); /* otherwise there are none */
+    json_object_begin(&w);
+    json_key(&w, "marks");
+    json_array_begin(&w);
+    for (uint32_t i = 0; i < marks.count; i++) {
+        json_object_begin(&w);
+        json_member_int(&w, "offset", (int64_t)marks.items[i].offset);
+        write_mark(&w, &marks.items[i]);
+        json_object_end(&w);
+    }
+    json_array_end(&w);
+    json_object_end(&w);
+    output_marks_deinit(&marks);
+}
+
+static void write_line(struct json_writer *w, const struct output_mark *mark, const char *text, size_t size)
+{
+    json_object_begin(w);
+    write_mark(w, mark);
     json_key(w, "text");
     json_string_bytes(w, text, size > 0 && text[size - 1] == '\r' ? size - 1 : size);
     json_object_end(w);
