@@ -84,7 +84,7 @@ class Page(PageCase):
             page.press("Undo")
             page.sees("backup is enabled")
             page.script("document.querySelector('.places [tabindex=\"0\"]').focus()")
-            page.keys("Enter")  # the bar of this half hour
+            page.keys("Enter")  # the bar of this hour
             page.sees(r"backup\s+\d\d:\d\d failed: exit code 3")
 
     def test_jobs(self):
@@ -236,7 +236,7 @@ class Page(PageCase):
             page.sees("long is disabled")
 
     def test_long_output(self):
-        """The page says what it leaves out, and so does a copy."""
+        """The page has all of the kept output, and says what was not kept. test_web_output.py has more."""
         with Node("output:\n  captured_bytes: 4MiB\n") as node:
             def show(name, command):
                 node.create(name=name, schedule="@manually", command=command)
@@ -250,16 +250,13 @@ class Page(PageCase):
             page = show("short", "echo a; echo; echo b")
             page.sees(r"\na\n+b\n")
             self.assertEqual(copied(), "a\n\nb")
-            self.assertNotIn("Only the last", page.text())
-            page = show("bytes", "echo größer; seq 5000")
-            page.sees("Only the last 5,000 lines are here. The download also has the 9 bytes before")
-            page = show("lines", "seq 60000")
-            before = sum(len(f"{i}\n") for i in range(1, 55001))
-            page.sees(f"The download also has the {round(before / 1000)} kB before")
-            self.assertEqual(copied().split("\n"), [str(i) for i in range(55001, 60001)])
-            page.sees("Copied. Only the last 5,000 lines")
+            page = show("lines", r"printf '\033[31mfirst\033[0m\n'; seq 2 6000")
+            page.sees("Line 6,000 of 6,000")
+            self.assertEqual(copied().split("\n"), ["first", *(str(i) for i in range(2, 6001))])
+            page.press("Beginning")
+            self.assertEqual(page.until("return document.querySelector('.output .in-red')?.innerText"), "first")
             page = show("more", "yes $(printf %0999d 0) | head -n 6000")
-            page.sees(r"Only the last 1,049 lines are here. The download also has the 3.1 MB before. The run wrote 6.0 MB. Chronos has only 4.2 MB of it")
+            page.sees(r"The run wrote 6.0 MB. Chronos has only 4.2 MB of it")
 
     def test_editor(self):
         with Node() as node:

@@ -42,7 +42,7 @@ def views(run, job_id):
     """Their addresses, and a text that each has once it is complete."""
     job = LONG["job"]
     yield from {"": "It blocks", "jobs": "5 jobs", "jobs/nas": "Renew", "jobs/join": "Waits for", f"jobs/{job}": "Every time", "jobs/paused": "X-Markup|headers",
-                f"runs/{run}": "(?s)onerror.*Its round", "runs": "exit code",
+                f"runs/{run}": "(?s)onerror.*Its round", "runs": "exit code", "search?q=onerror": "Searched", f"jobs/{job}/trends": "as a table",
                 f"rounds/{run}?step={job_id}": "(?s)Mark as done.*1 round",
                 "new": "New job", f"jobs/{job}/edit": "Edit as YAML", f"jobs/{job}/backfill": "What will run", f"jobs/{job}/run": "Command", "import": "File",
                 "cluster": "1 node", "settings": "Audit log", "settings/pauses": "onerror", "new/pause": "Reason", "new/token": "It ends after",

@@ -2,7 +2,7 @@
 import {createRoot, Fragment, h, useEffect, useRef, useState} from "./h.js";
 import {askToSignIn, follow, isLost, learnCaller, may, server, signedIn, signOut, useApi, useServer} from "./api.js";
 import {useNow} from "./clock.js";
-import {chooseZone, clock, deviceZone, duration, setAway, zone, zoneName} from "./words.js";
+import {capital, chooseZone, clock, deviceZone, duration, setAway, zone, zoneName} from "./words.js";
 import {later} from "./parts/later.js";
 import {Guard, pageOf, Said} from "./parts/parts.js";
 import {Overview} from "./views/overview.js";
@@ -26,9 +26,11 @@ const VIEWS = [
   [/^jobs\/(\w[\w.:-]*)\/trigger$/, later("Trigger"), "operator"],
   [/^jobs\/(\w[\w.:-]*)\/pipeline$/, later("Pipeline")],
   [/^jobs\/(\w[\w.:-]*)\/calls$/, later("Calls")],
+  [/^jobs\/(\w[\w.:-]*)\/trends$/, later("Trends")],
   [/^rounds\/(\w+)$/, later("RoundView")],
   [/^rounds$/, later("Rounds")],
   [/^runs\/(\w+)$/, later("Run")],
+  [/^search$/, later("Search")],
   [/^runs$/, later("Runs")],
   [/^hosts$/, later("Hosts")],
   [/^hosts\/([^/]+)$/, later("Host")],
@@ -85,14 +87,14 @@ function readName(text = "") {
 
 const areKeysOff = () => localStorage.getItem("chronos.keys") === "off";
 
-/** Keys work while no field has the focus: / finds a job, g then o, j, h, c or s opens a view, n makes a job. */
+/** Keys work while no field has the focus: / finds a job, g then o, j, r, h, c or s opens a view, n makes a job. */
 function useKeys() {
   const last = useRef("");
   useEffect(() => {
     const listener = (event) => {
       const isTaken = event.ctrlKey || event.metaKey || event.altKey || event.target.closest("input, textarea, select, dialog");
       if (areKeysOff() || isTaken) return;
-      const to = last.current === "g" ? {o: "#/", j: "#/jobs", h: "#/hosts", c: "#/cluster", s: "#/settings"}[event.key] : {"/": "#/jobs?find", n: "#/new"}[event.key];
+      const to = last.current === "g" ? {o: "#/", j: "#/jobs", r: "#/runs", h: "#/hosts", c: "#/cluster", s: "#/settings"}[event.key] : {"/": "#/jobs?find", n: "#/new"}[event.key];
       last.current = event.key;
       if (!to) return;
       event.preventDefault();
@@ -126,7 +128,8 @@ function Head({path, now}) {
     h("a", {className: "name", href: "#/"}, "Chronos"),
     h("nav", {"aria-label": "Views"},
       tab("", "Overview", path === ""),
-      tab("jobs", "Jobs", /^(jobs|runs|rounds|import|new$)/.test(path)),
+      tab("jobs", "Jobs", /^(jobs|import|new$)/.test(path)),
+      tab("runs", "Runs", /^(runs|rounds|search)/.test(path)),
       tab("hosts", "Hosts", path.startsWith("host")),
       may("administrator") && tab("cron", "Cron", path.startsWith("cron")),
       tab("cluster", "Cluster", path === "cluster"),
@@ -185,8 +188,9 @@ function App() {
   const [pattern, View, role = "viewer"] = VIEWS.find(([one]) => one.test(path)) || [/^/, () => h("h1", null, "There is no such page")];
   const name = readName(pattern.exec(path)[1]);
   useEffect(() => {
-    document.title = name && !name.startsWith("exec_") ? `${name} · Chronos` : "Chronos";
-  }, [name]);
+    const title = name ? !name.startsWith("exec_") && name : path && capital(path.split("/")[0]); // runs and rounds name themselves
+    document.title = title ? `${title} · Chronos` : "Chronos";
+  }, [name, path]);
   const asksWho = Boolean(server.signIn) || path.startsWith("sign-in/");
   return h(Fragment, null,
     asksWho && h(SignIn),

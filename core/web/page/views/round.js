@@ -10,6 +10,8 @@ import {elapsed, isOpen, markOf, nameOf, outcome, roundMark, roundWords, stateOf
 import {ApprovalOf} from "../parts/approval.js";
 import {Paused} from "../parts/decide.js";
 import {Choice} from "../parts/form.js";
+import {DeadlineNotice, deadlineFacts, deadlineWords} from "../parts/notes.js";
+import {useTitle} from "../parts/tab.js";
 import {act, Action, Confirm, Facts, JobLink, joined, Mark, say, Title, Waiting} from "../parts/parts.js";
 import {Values} from "../parts/values.js";
 
@@ -24,6 +26,7 @@ function facts(round, now) {
     ["Due", exactly(Date.parse(round.scheduled_time), now)],
     started && ["Started", started],
     ms !== null && [isOpen(round) ? "Running for" : "Took", duration(ms)],
+    ...deadlineFacts(round, now),
     round.resumes > 0 && ["Resumed", count(round.resumes, "time")],
   ];
 }
@@ -36,6 +39,7 @@ function stepFacts(step, steps, now) {
   return [
     step.started_at && ["Started", clockSeconds(Date.parse(step.started_at))],
     ms !== null && [isOpen(step) ? "Running for" : "Took", duration(ms)],
+    step.deadline && ["Deadline", deadlineWords(step.deadline, now)],
     step.attempts > 1 && ["Attempts", String(step.attempts)],
     parents.length > 0 && ["After", h(Fragment, null, joined(parents), more > 0 && ` and ${number(more)} more`)],
   ];
@@ -131,6 +135,7 @@ function Whole({round, first, now}) {
   const step = members?.length === 1 ? members[0] : members?.find((one) => one.job_id && one.job_id === inner);
   return h(Fragment, null,
     h(Head, {round, counts, onAsk: setAsked}),
+    h(DeadlineNotice, {of: round, now}),
     h(Facts, {of: facts(round, now)}),
     round.lost_parts && h("p", {className: "notice"}, "Parts of this round are no longer stored, so it cannot be resumed."),
     round.is_truncated && h("p", {className: "notice"}, "This round is too large to show in full: some steps, lines or outputs are left out."),
@@ -153,5 +158,6 @@ export function RoundView({name: id, query, now}) {
   const [isLarge, setLarge] = useState(false); // and has ended: the runs of other jobs are no reason to read it again
   const {data: round, error} = useApi(`rounds/${id}`, {topics: isLarge ? ["round"] : ["run", "round"]});
   useEffect(() => setLarge(Boolean(round) && !isOpen(round) && round.steps.length > 1000), [round]);
+  useTitle(round && `Round of ${nameOf(round)} ${exactly(Date.parse(round.scheduled_time), now)}`);
   return round ? h(Whole, {round, first: query.get("step"), now}) : h(Waiting, {what: "round with this id", error, list: "rounds"});
 }

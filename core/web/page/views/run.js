@@ -1,10 +1,12 @@
 // One run: what became of it, its output as it is written, and its attempts.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {useApi} from "../api.js";
-import {about, beyondExit, distance, duration, isAway, kind, owner, sentence, when} from "../words.js";
+import {about, beyondExit, distance, duration, isAway, kind, owner, sentence, size, when} from "../words.js";
 import {Approval, decision} from "../parts/approval.js";
 import {Attempts} from "../parts/attempts.js";
 import {Ended, Repaired} from "../parts/ended.js";
+import {DeadlineNotice, deadlineFacts} from "../parts/notes.js";
+import {useTitle} from "../parts/tab.js";
 import {Action, cancel, disable, Facts, joined, Mark, RunLinks, Title, Waiting} from "../parts/parts.js";
 import {Output} from "../parts/output-box.js";
 import {GiveUp, polling, Rollout, RolloutActions} from "../parts/rollout.js";
@@ -33,9 +35,13 @@ function facts(run, good, now) {
     run.fencing_number && ["Fencing number", String(run.fencing_number)],
     run.next_attempt_at && ["Next attempt", distance(Date.parse(run.next_attempt_at), now)],
     run.typical_ms && ["Usually", about(run.typical_ms)],
+    ...deadlineFacts(run, now),
+    run.usage?.cpu_ms > 0 && ["Processor time", duration(run.usage.cpu_ms)],
+    run.usage?.peak_memory_bytes > 0 && ["Peak memory", size(run.usage.peak_memory_bytes)],
+    run.output_bytes > 0 && ["Printed", size(run.output_bytes)],
     run.host && ["Host", h("a", {href: `#/hosts/${encodeURIComponent(run.host)}`}, run.host)],
     run.node_id && [run.detached ? "Last node" : "Node", run.node_id],
-    run.attempts.length > 0 && ["Attempts", String(run.attempts.at(-1).attempt)],
+    run.attempts.at(-1)?.attempt > 1 && ["Attempts", String(run.attempts.at(-1).attempt)],
     run.status !== "success" && good && ["Last success", h("a", {href: `#/runs/${good.id}`}, when(Date.parse(good.scheduled_time), now))],
   ];
 }
@@ -65,6 +71,28 @@ function Actions({run, cause, now}) {
   );
 }
 
+/** What ran, as its version of the job says it, and the id of the run. */
+function Details({run}) {
+  const {data: job} = useApi(owner(run).isNotifier ? null : `jobs/${run.job_id}/versions/${run.job_version}`, {topics: [], everyMs: 36e5});
+  const config = job?.config || {};
+  const what = {shell: () => config.command || config.argv?.join(" "), http: () => `${config.method || "POST"} ${config.url}`}[job?.executor]?.();
+  const term = job?.executor === "http" ? "Web request" : "Command";
+  return h("section", {className: "values"},
+    h("h2", null, "Details"),
+    h("dl", null,
+      what && h("div", null,
+        h("dt", null, run.has_overrides ? `${term} of the job` : term),
+        h("dd", null, h("code", {tabIndex: 0}, what), run.has_overrides && h("p", {className: "quiet"}, "This run was started with changes, which are not shown here.")),
+      ),
+      job && h("div", null, h("dt", null, "Version of the job"), h("dd", null, h("a", {href: `#/jobs/${run.job_name}?versions`}, run.job_version))),
+      h("div", null, h("dt", null, "Id"), h("dd", null, h("code", {className: "id"}, run.id))),
+    ),
+  );
+}
+
+const Unusual = ({run}) =>
+  h("p", {className: "notice"}, h(Mark, {of: "unusual"}), h("strong", null, "Unusual: "), `${run.unusual}. `, h("a", {href: `#/jobs/${run.job_name}/trends`}, "See the trends"));
+
 export function Run({name: id, query, now}) {
   const [isQueued, setQueued] = useState(false); // the holders of its lock change without an event of this run
   const [everyMs, setEveryMs] = useState(undefined); // and so do the counts of its hosts
@@ -76,6 +104,7 @@ export function Run({name: id, query, now}) {
   const {name, href, isNotifier} = owner(run || {job_name: ""});
   const good = useApi(run && !isNotifier && run.status !== "success" ? `jobs/${run.job_id}/executions?status=success&limit=1` : null, {topics: []}).data?.executions[0];
   const cause = useCause(run);
+  useTitle(run && `${name} ${when(Date.parse(run.scheduled_time), now)}: ${run.status}`);
   if (!run) return h(Waiting, {what: "run with this id", error});
   const title = sentence(run, now);
   const reason = run.detached ? run.waiting_for : (run.exit_code === null || run.cause ? run.error && !title.includes(run.error) && run.error : beyondExit(run));
@@ -83,6 +112,8 @@ export function Run({name: id, query, now}) {
     h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href}, name)),
     h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
     cause.path && h(Repaired, {run, cause, now}),
+    run.unusual && h(Unusual, {run}),
+    h(DeadlineNotice, {of: run, now}),
     h(Facts, {of: facts(run, good, now)}),
     h(Approval, {run, now}),
     h(Values, {title: "Parameters", of: run.params}),
@@ -91,5 +122,6 @@ export function Run({name: id, query, now}) {
     run.hosts ? h(Rollout, {run, first: query.get("host"), now}) : h(Output, {run}),
     h(Round, {run, now}),
     run.attempts.length > 1 && h(Attempts, {run, now}),
+    h(Details, {run}),
   );
 }

@@ -1,28 +1,13 @@
 // The runs of all jobs, the newest first.
-import {Fragment, h} from "../h.js";
+import {Fragment, h, useState} from "../h.js";
 import {duration, kind, owner, place, result, when} from "../words.js";
-import {Filters, useFilter, usePages} from "../parts/pages.js";
+import {useFilter, usePages} from "../parts/pages.js";
 import {Table} from "../parts/table.js";
-import {Mark, Waiting} from "../parts/parts.js";
+import {Button, Mark, Title, Waiting} from "../parts/parts.js";
+import {NoSuchJob, RunFilters, toParameters, useJobs} from "../parts/run-filters.js";
 
-const RESULTS = [
-  ["", "any"],
-  ["failed", "failed"],
-  ["timeout", "timed out"],
-  ["lost", "lost"],
-  ["skipped", "skipped"],
-  ["cancelled", "cancelled"],
-  ["success", "succeeded"],
-  ["running", "running"],
-  ["pending", "waiting"],
-];
-const FIELDS = [
-  ["job", "Job", "any"],
-  ["status", "Result", RESULTS],
-  ["node", "Node", "any"],
-  ["before", "Before", "now"],
-];
-const NONE = {job: "", status: "", node: "", before: "", round: ""};
+const FIELDS = ["job", "tag", "status", "node", "since", "before"];
+const NONE = {job: "", tag: "", status: "", node: "", since: "", before: "", round: "", unusual: ""};
 
 const Owner = ({run}) => {
   const {name, href, isNotifier} = owner(run);
@@ -34,22 +19,37 @@ const toRow = (now) => (run) => ({
   cells: [
     h(Owner, {run}),
     when(Date.parse(run.scheduled_time), now),
-    h(Fragment, null, h(Mark, {of: kind(run)}), h("a", {href: `#/runs/${run.id}`}, result(run, now))),
+    h(Fragment, null, h(Mark, {of: run.unusual ? "unusual" : kind(run)}), h("a", {href: `#/runs/${run.id}`}, run.unusual || result(run, now))),
     run.duration_ms === null ? "" : duration(run.duration_ms),
     place(run),
   ],
 });
 
+/** Leads to the search, with the filter of the list. */
+function ToSearch({filter: {job, tag, status, since}}) {
+  const submit = (event) => {
+    event.preventDefault();
+    location.hash = `#/search?${new URLSearchParams(Object.entries({q: event.target.q.value, job, tag, status, since}).filter(([, value]) => value))}`;
+  };
+  return h("form", {className: "finder", role: "search", onSubmit: submit},
+    h("input", {name: "q", type: "search", "aria-label": "Text in the output", placeholder: "Which run printed ...?", spellCheck: false}),
+    h(Button, {type: "submit"}, "Search"),
+  );
+}
+
 export function Runs({query, now}) {
   const [filter, setFilter] = useFilter(NONE, query, "runs");
-  const {pages, error, older} = usePages("executions", filter, now, ["run"]);
+  const [opened] = useState(now); // "1 hour ago" must not move, or the list would be read anew each second
+  const jobs = useJobs();
+  const {pages, error, older} = usePages("executions", toParameters(filter, opened), opened, ["run"]);
   const runs = pages.flatMap((page) => page.executions);
+  const shown = filter.unusual ? {...filter, status: "unusual"} : filter;
+  const setShown = (next) => setFilter(next.status === "unusual" ? {...next, status: "", unusual: "true"} : {...next, unusual: ""});
+  const lead = filter.round && h("button", {type: "button", onClick: () => setFilter({...filter, round: ""})}, "Show all rounds");
   return h(Fragment, null,
-    h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
-    h("h1", null, filter.round ? "Runs of one round" : "Runs"),
-    filter.round && h("p", {className: "lead"}, h("button", {type: "button", onClick: () => setFilter({...filter, round: ""})}, "Show all rounds")),
-    h(Filters, {filter, setFilter, fields: FIELDS, now}),
-    error?.status === 404 ? h("p", {className: "quiet"}, "No job has this name.") : pages.length === 0 && h(Waiting, {what: "the runs", error}),
+    h(Title, {lead, actions: h(Fragment, null, h(ToSearch, {filter}), h("a", {className: "button", href: "#/rounds"}, "Rounds"))}, filter.round ? "Runs of one round" : "Runs"),
+    h(RunFilters, {names: FIELDS, filter: shown, setFilter: setShown, jobs, results: [["unusual", "unusual"]], now}),
+    error?.status === 404 ? h(NoSuchJob, {name: filter.job, jobs, onChoose: (job) => setFilter({...filter, job})}) : pages.length === 0 && h(Waiting, {what: "the runs", error}),
     pages.length > 0 && runs.length === 0 && !older && h("p", {className: "quiet"}, "There is no such run."),
     runs.length > 0 && h(Table, {isPlain: true, columns: ["Job", "Due", "Result", "Took", "Ran on"], rows: runs.map(toRow(now))}),
     older,

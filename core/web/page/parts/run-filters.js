@@ -1,0 +1,50 @@
+// The filters that the list of runs and the search in their output share.
+import {Fragment, h} from "../h.js";
+import {useApi} from "../api.js";
+import {readTime} from "../words.js";
+import {joined} from "./parts.js";
+
+const OFFERED = 1000; // jobs whose names and tags the fields offer
+const SINCE = ["1 hour ago", "24 hours ago", "7 days ago", "30 days ago"];
+const RESULTS = [["", "any"], ["failed,timeout,lost", "went wrong"], ["failed", "failed"], ["timeout", "timed out"], ["lost", "lost"], ["skipped", "skipped"],
+  ["cancelled", "cancelled"], ["success", "succeeded"], ["running", "running"], ["pending", "waiting"]];
+
+export const useJobs = () => useApi(`jobs?fields=name,tags&limit=${OFFERED}`, {topics: [], everyMs: 600000}).data?.jobs || [];
+
+/** The parameters of the API for a filter. A time that cannot be read is left out, and its field says so. @returns {Record<string, string>} */
+export function toParameters({tag, since, ...filter}, now) {
+  const [, key, value] = /^([^=]+)=(.*)$/.exec(tag) || [];
+  const from = since && readTime(since, now);
+  return {...filter, ...(key && {[`tag.${key}`]: value}), since: from ? new Date(from).toISOString() : ""};
+}
+
+/** `names`: which fields. `results`: further choices of the result. */
+export function RunFilters({names, filter, setFilter, jobs, results = [], now}) {
+  const common = (name) => ({value: filter[name], onChange: ({target}) => setFilter({...filter, [name]: target.value})});
+  const text = (name, placeholder, offers = [], more = {}) =>
+    h(Fragment, null,
+      h("input", {...common(name), placeholder, list: `offers-${name}`, autoComplete: "off", spellCheck: false, ...more}),
+      h("datalist", {id: `offers-${name}`}, offers.map((value) => h("option", {key: value, value}))),
+    );
+  const time = (name, placeholder, offers) =>
+    text(name, placeholder, offers, {title: "3 days ago, yesterday 2:00 or 2026-12-15 02:00", "aria-invalid": Boolean(filter[name]) && readTime(filter[name], now) === null});
+  const choice = (name, options) =>
+    h("select", common(name), [...options, ...(options.some(([value]) => value === filter[name]) ? [] : [[filter[name], filter[name]]])].map(([value, words]) => h("option", {key: value, value}, words)));
+  const tags = [...new Set(jobs.flatMap((job) => Object.entries(job.tags).map((tag) => tag.join("="))))].sort();
+  const fields = {
+    job: () => ["Job", text("job", "any", jobs.map((job) => job.name))],
+    tag: () => ["Tag", choice("tag", [["", "any"], ...tags.map((tag) => [tag, tag])])],
+    status: () => ["Result", choice("status", [...RESULTS, ...results])],
+    node: () => ["Node", text("node", "any")],
+    host: () => ["Host", text("host", "any")],
+    since: () => ["Since", time("since", "any time", SINCE)],
+    before: () => ["Before", time("before", "now")],
+  };
+  return h("div", {className: "filters even"}, names.map((name) => h("label", {key: name}, ...fields[name]())));
+}
+
+/** Offers the jobs whose names have what was typed. */
+export function NoSuchJob({name, jobs, onChoose}) {
+  const like = jobs.filter((job) => job.name.toLowerCase().includes(name.trim().toLowerCase())).slice(0, 8);
+  return h("p", {className: "quiet"}, "No job has this name. ", like.length > 0 && "Choose one: ", joined(like.map((job) => h("button", {type: "button", onClick: () => onChoose(job.name)}, job.name))));
+}

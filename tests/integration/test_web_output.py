@@ -1,0 +1,101 @@
+# ctest: once release long timeout=600
+"""The log viewer, the search and the trends in a browser."""
+import unittest
+
+from harness import Node, wait_for
+from web_page import PageCase
+
+# The numbers of the rows that can be seen in the box.
+SEEN = """const box = document.querySelector('.output'), frame = box?.getBoundingClientRect();
+const seen = [...box?.querySelectorAll('[data-line]') || []].filter((row) => row.getBoundingClientRect().bottom > frame.top + 1 && row.getBoundingClientRect().top < frame.bottom).map((row) => Number(row.dataset.line));"""
+
+
+class Output(PageCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.node = cls.enterClassContext(Node("output:\n  captured_bytes: 64MiB\n"))
+
+    def run_of(self, name, command):
+        self.node.create(name=name, schedule="@manually", command=command)
+        return self.node.ended(self.node.trigger(name)["id"])["id"]
+
+    def shows_line(self, line):
+        self.assertTrue(self.browser.until(f"{SEEN} return seen.includes(arguments[0])", line), self.browser.script(f"{SEEN} return seen"))
+
+    def test_all_that_a_node_keeps(self):
+        run = self.run_of("large", "seq 8000000")  # 63 MB
+        page = self.show(self.node, f"runs/{run}")
+        self.shows_line(8000000)
+        self.assertLessEqual(page.script("return document.querySelectorAll('[data-line]').length"), 600)
+        page.write("Find in the output", "4567890")
+        page.sees("1 of 1 line\\b")
+        self.shows_line(4567890)
+        self.assertIn("line=4567890", page.script("return location.hash"))
+        self.assertRegex(page.script("return [...document.querySelectorAll('.output time')][0].dataset.text"), r"\d\d:\d\d:\d\d")
+        page.press("Beginning")
+        self.shows_line(1)
+        for expected in (590, 870):  # the reader scrolls on, and keeps the place
+            page.script("const box = document.querySelector('.output'); box.scrollTop = box.scrollHeight")
+            self.assertTrue(page.until("return document.querySelector('.output').lastChild.dataset.line > arguments[0] + 200", expected))
+            self.shows_line(expected)
+        page.script("navigator.clipboard.writeText = async () => {}")
+        page.press("Copy")
+        page.sees("Copied. These are the lines [\\d,]+ to [\\d,]+; the download has all")
+        folder = self.node.work / "downloads"
+        page.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder))
+        page.press("Download")
+        wait_for((folder / f"large-{run}.log").exists, "the download")
+        self.assertEqual((folder / f"large-{run}.log").stat().st_size, self.node.execution(run)["output_bytes"])
+
+    def test_following(self):
+        go = self.node.work / "go"
+        self.node.create(name="live", schedule="@manually", command=f"seq 1000; until [ -e {go} ]; do sleep 0.1; done; seq 1001 2000; exec sleep 600")
+        run = self.node.trigger("live")["id"]
+        page = self.show(self.node, f"runs/{run}")
+        self.shows_line(1000)
+        page.script("document.querySelector('.output').scrollTop -= 2000")
+        page.sees("Follow again")
+        line = page.script(f"{SEEN} return seen[3]")
+        go.touch()
+        page.sees("of 2,000")
+        self.shows_line(line)
+        page.press("Follow again")
+        self.shows_line(2000)
+        page.press("Cancel")
+        self.node.ended(run)
+
+    def test_from_a_search_to_the_line(self):
+        self.run_of("copy", r"seq 3000; printf '\033[31mNo space\033[0m left\n'; seq 3000")
+        page = self.show(self.node, "runs")
+        page.write("Text in the output", "no space left")
+        page.keys("Enter")
+        page.sees("1 line in 1 output")
+        page.press("copy")
+        self.shows_line(3001)
+        self.assertEqual(page.script("return document.querySelector('.here').innerText.trim()"), "No space left")
+        self.assertRegex(page.script("return document.title"), "^copy today")
+        page.sees(r"Command\s+seq 3000")
+        page = self.show(self.node, "search?q=nowhere&job=cop")
+        page.press("copy")
+        page.sees("Nothing found. Searched .* of 1 run")
+
+    def test_a_run_with_changes_says_so(self):
+        self.node.create(name="changed", schedule="@manually", command="echo usual")
+        run = self.node.ended(self.node.post("/api/v1/jobs/changed/trigger", {"config": {"command": "echo other"}}).json["id"])["id"]
+        self.show(self.node, f"runs/{run}").sees(r"Command of the job\s+echo usual\s+This run was started with changes")
+
+    def test_trends(self):
+        self.run_of("report", "echo one")
+        self.node.patch("/api/v1/jobs/report", {"command": "exit 1"})
+        self.node.ended(self.node.trigger("report")["id"])
+        page = self.show(self.node, "jobs/report/trends")
+        page.sees("(?s)1 succeeded, 1 failed.*Duration.*Results.*v2: today")
+        self.assertTrue(page.until("return document.querySelector('.trend .edit') && document.querySelector('.trend .tick')"))
+        page.press("400 days")
+        page.script("document.querySelector('.readout a').click()")
+        page.rows(2)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import {test} from "node:test";
+import {paint, strip} from "../../core/web/page/ansi.js";
+import {Finder, highlight, isError, LINE_MAX, Log, markAt, MATCHES_MAX, patternOf, ROWS_MAX} from "../../core/web/page/log.js";
+import {ceiling, ticks} from "../../core/web/page/scale.js";
+
+const bytes = (text) => new TextEncoder().encode(text);
+const logOf = (text) => new Log().add(bytes(text));
+const texts = (log, ...more) => log.rows(1, log.count, ...more).map((row) => row.text);
+const painted = (line) => paint(line, {}).pieces.map(({text, className}) => `${className}:${text}`);
+function find(finder) {
+  while (!finder.isDone) finder.step();
+  return finder.lines;
+}
+
+test("escapes set colours", () => {
+  assert.deepEqual(painted("a\x1b[1;31mb\x1b[22mc\x1b[md"), [":a", "in-red bold:b", "in-red:c", ":d"]);
+  assert.deepEqual(painted("\x1b[38;5;46ma\x1b[38;2;0;0;255;1mb\x1b[0;38:2::255:0:255mc\x1b[39;4:3md"), ["in-green:a", "in-blue bold:b", "in-magenta:c", ":d"]);
+  assert.deepEqual(painted("\x1b[31;41mred on red\x1b[0;8;5;7mhidden"), ["on-red:red on red", ":hidden"]);
+  assert.deepEqual(logOf("\x1b[32ma\nb\n\x1b[0mc").rows(2, 3).map((row) => row.pieces[0].className), ["in-green", ""]);
+});
+
+test("no other escape shows or acts", () => {
+  for (const escape of ["\x1b[2J", "\x1b[?25l", "\x1b]0;title\x07", "\x1b]8;;http://x/\x1b\\", "\x1bPq#0\x1b\\", "\x1b(B", "\x1b7", "\x9b1A", "\x07", "\0", "\u202e", "\x1b[>4;1m"])
+    assert.deepEqual(painted(`a${escape}b`), [":a", ":b"], JSON.stringify(escape));
+  for (const unfinished of ["\x1b", "\x1b[", "\x1b[3", "\x1b]0;title"]) assert.equal(strip(`a${unfinished}\nb`), "a\nb");
+});
+
+test("a progress bar shows its last state, or the one that is looked for", () => {
+  assert.deepEqual(texts(logOf("1%\r50%\r100%\r\nend")), ["100%", "end"]);
+  assert.deepEqual(texts(logOf("1%\r50%\r100%"), patternOf("50")), ["50%"]);
+  assert.deepEqual(texts(logOf(`${"1%\r".repeat(50000)}done\r`)), ["done"]);
+});
+
+test("lines do not depend on the pieces in which they come", () => {
+  const lines = Array.from({length: 300}, (_, i) => (i % 7 ? `größe ${i}` : ""));
+  const all = bytes(lines.join("\n"));
+  const log = new Log();
+  const finder = new Finder(log, patternOf("E 29"));
+  for (let at = 0; at < all.length; at += 5) {
+    log.add(all.subarray(at, at + 5));
+    find(finder);
+  }
+  assert.deepEqual(texts(log), lines);
+  assert.deepEqual(finder.lines, lines.flatMap((line, i) => (line.includes("e 29") ? [i + 1] : [])));
+  assert.deepEqual([new Log().count, logOf("a\n").count, logOf("a\n\n").count], [0, 1, 2]);
+  assert.deepEqual(new Log().around(Infinity), {first: 1, last: 0});
+});
+
+test("the page holds a limited part of a large output, and finds text in all of it", () => {
+  const log = logOf(`${"some text\n".repeat(250000)}a.\x1b[1mb\n`);
+  assert.deepEqual(log.around(1), {first: 1, last: ROWS_MAX});
+  assert.deepEqual(log.around(1000), {first: 1000 - ROWS_MAX / 2, last: 999 + ROWS_MAX / 2});
+  assert.deepEqual(log.around(Infinity), {first: 250002 - ROWS_MAX, last: 250001});
+  assert.deepEqual(find(new Finder(log, patternOf("A.B"))), [250001]);
+  assert.equal(find(new Finder(log, patternOf("t"))).length, MATCHES_MAX);
+  const wide = logOf(`${"x".repeat(20000)}\n`.repeat(100));
+  assert.ok(wide.around(1).last < 30);
+});
+
+test("a long line is cut around its match", () => {
+  const log = logOf(`${"x".repeat(50000)}needle`);
+  assert.deepEqual(log.rows(1, 1).map((row) => [row.text.length, row.isCut]), [[LINE_MAX, true]]);
+  assert.match(texts(log, patternOf("needle"))[0], /^…x+needle$/);
+});
+
+test("a match is marked across colours", () => {
+  const parts = highlight(paint("an \x1b[31merr\x1b[0mor, ERRORerror", {}).pieces, patternOf("error"));
+  assert.deepEqual(parts.map(({text, isMatch}) => (isMatch ? `[${text}]` : text)).join(""), "an [err][or], [ERROR][error]");
+});
+
+test("times and errors of lines", () => {
+  assert.deepEqual([0, 5, 9, 10].map((offset) => markAt([{offset: 5}, {offset: 10}], offset)?.offset), [undefined, 5, 5, 10]);
+  assert.deepEqual(["ERROR: disk", "3 failed", "10 failed", "0 failed", "failed=0", "0 errors"].map(isError), [true, true, true, false, false, false]);
+});
+
+test("axes have round values", () => {
+  const labels = (...all) => ticks(...all).map((tick) => tick.label).join();
+  assert.equal(labels(4400, "ms", 3), "0,2 s,4 s,6 s");
+  assert.equal(labels(50 * 60000, "ms", 5), "0,10 min,20 min,30 min,40 min,50 min");
+  assert.equal(labels(41000, "bytes", 3), "0,20 kB,40 kB,60 kB");
+  assert.equal(labels(0, "count", 3), "0,1");
+  assert.deepEqual([ceiling(10, 25), ceiling(10, 500), ceiling(0, 7)], [25, 30, 7]);
+});
