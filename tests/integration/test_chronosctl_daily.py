@@ -353,7 +353,7 @@ class Files(CtlCase):
         self.out("job", "import", *paths)
         self.assertEqual(self.out("job", "list", "-o", "name"), "a\nb\nc\n")
         self.assertIn(f"is a folder; name its files: -f {self.node.work}/*.yaml", self.err("job", "apply", "-f", str(self.node.work), code=USAGE))
-        self.assertIn("write --name for the name of a job", self.err("job", "create", "nightly", "--schedule", "@daily", code=USAGE))
+        self.assertIn("write --name for the name of a job", self.err("job", "create", "nightly", "more", "--schedule", "@daily", code=USAGE))
 
     def test_a_target_is_checked_first(self):
         for path, message in ((str(self.node.work), "is not a regular file"), ("/nowhere/x", "create /nowhere/x: No such file or directory")):

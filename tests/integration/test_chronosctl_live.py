@@ -138,8 +138,8 @@ class Daily(CtlCase):
     def test_a_job_with_a_tested_notifier(self):
         self.out("job", "create", "nightly", "--schedule", "@daily", "--command", "true")
         words = ["notifier", "set", "ops", "--job", "nightly", "--test", "--command"]
-        self.assertIn("sent\n", self.out(*words, "echo sent"))
-        self.assertIn("failed", self.out(*words, "false", code=RUN_FAILED))
+        self.assertIn("was sent\n", self.out(*words, "true"))
+        self.assertRegex(self.ctl(*words, "exit 7", code=RUN_FAILED)[1], "was not sent: .* 7")
         self.assertEqual(self.job("nightly")["notify"], ["ops"])
         self.out("job", "update", "nightly", "--command", "false")
         self.assertRegex(self.out("audit", "list", "nightly"), r"job\.update +job nightly +config/command: true -> false\n")

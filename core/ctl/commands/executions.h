@@ -17,9 +17,11 @@ void append_host_filter(const struct invocation *invocation, struct buffer *path
 /* Prints one line about a run: `run exec_... of job "x" <what>: failed (exit 3)`; in other formats the run
  * itself. */
 int show_execution_done(struct invocation *invocation, const cJSON *execution, const char *what);
-/* Reports the runs that a request has started; with --wait or --test, waits until they have ended. Takes `answer`,
+/* Reports the runs that a request has started; with --wait, waits until they have ended. Takes `answer`,
  * which is the first run and names the others in `executions`. */
 int follow_runs(struct invocation *invocation, cJSON *answer, const char *what);
+/* Waits for the first attempt of a test notification, and says whether it was sent. Takes `run`. */
+int follow_first_attempt(struct invocation *invocation, cJSON *run);
 /* Adds the time of this flag to the query, converted from the clock of this machine. *ret_ms stays unchanged if the
  * flag was not given. */
 int append_time_filter(struct invocation *invocation, const char *flag, struct buffer *path, int64_t *ret_ms);

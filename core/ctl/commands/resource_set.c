@@ -368,7 +368,8 @@ static int run_notifier_test(struct invocation *invocation)
                          &answer, NULL);
     buffer_deinit(&path);
     if (code == EXIT_CODE_OK)
-        code = follow_runs(invocation, answer, "sent as a test");
+        code = arguments_has(&invocation->arguments, "test") ? follow_first_attempt(invocation, answer)
+                                                             : follow_runs(invocation, answer, "sent as a test");
     return code;
 }
 
@@ -492,7 +493,7 @@ static const struct flag flags_after_forms[] = {
     {"last-lines", 0, FLAG_SWITCH, NULL, "add the last lines of output to the message about a failed run"},
     {"group-wait", 0, FLAG_DURATION, "DURATION", "events of this time form one message (default 10s)"},
     {"job", 'j', FLAG_LIST, "JOB", "also add it to `notify` of this job; repeatable"},
-    {"test", 0, FLAG_SWITCH, NULL, "then send a test notification and wait; exit code 4 if it fails"},
+    {"test", 0, FLAG_SWITCH, NULL, "then send a test notification; exit code 4 if its first attempt fails"},
     DOCUMENTS_FLAG,
     DRY_RUN_FLAG,
     END_OF_FLAGS,

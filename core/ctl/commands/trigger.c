@@ -201,7 +201,7 @@ static void append_lines(struct invocation *invocation, const char *text, size_t
     if (size == 0)
         return;
     output_append(out, text, size, invocation->colour);
-    buffer_append_string(out, text[size - 1] == '\n' ? "" : "\n");
+    buffer_append_string(out, out->size == 0 || out->data[out->size - 1] == '\n' ? "" : "\n");
 }
 
 /* The record of a run has the beginning and the end of its output. */
@@ -266,8 +266,7 @@ static int wait_for_all(struct invocation *invocation, cJSON *runs, const char *
 int follow_runs(struct invocation *invocation, cJSON *answer, const char *what)
 {
     cJSON *runs;
-    const bool wait = arguments_switch(&invocation->arguments, "wait", false) ||
-                      arguments_switch(&invocation->arguments, "test", false);
+    bool wait = arguments_switch(&invocation->arguments, "wait", false);
     int code;
     if (!wait && is_document(invocation)) {
         code = show_execution_done(invocation, answer, what);
@@ -280,6 +279,36 @@ int follow_runs(struct invocation *invocation, cJSON *answer, const char *what)
     if (code == EXIT_CODE_OK)
         code = wait ? wait_for_all(invocation, runs, what) : show_runs(invocation, runs, what, false);
     cJSON_Delete(runs);
+    return code;
+}
+
+int follow_first_attempt(struct invocation *invocation, cJSON *run)
+{
+    char id[REFERENCE_SIZE];
+    int64_t pause_ms = 0;
+    int code = invocation_print(invocation);
+    (void)snprintf(id, sizeof id, "%s", member_string(run, "id") != NULL ? member_string(run, "id") : "");
+    while (code == EXIT_CODE_OK && !is_terminal(run) && member_string(run, "next_attempt_at") == NULL) {
+        cJSON_Delete(run);
+        run = NULL;
+        pause_ms = poll_pause(pause_ms);
+        code = get_execution(invocation, id, &run);
+    }
+    const cJSON *attempt = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(run, "attempts"), 0);
+    const char *outcome = member_string(attempt, "outcome"), *error = member_string(attempt, "error");
+    outcome = outcome != NULL ? outcome : member_string(run, "status");
+    if (code == EXIT_CODE_OK && member_is(run, "status", "success")) {
+        if (invocation->format == FORMAT_TABLE)
+            buffer_append_string(&invocation->out, "the test notification was sent\n");
+    } else if (code == EXIT_CODE_OK) {
+        complain(NULL, "the test notification was not sent: %s; see chronosctl run get %s",
+                 error != NULL     ? error
+                 : outcome != NULL ? outcome
+                                   : "?",
+                 id);
+        code = EXIT_CODE_RUN_FAILED;
+    }
+    cJSON_Delete(run);
     return code;
 }
 
