@@ -12,6 +12,7 @@ set(chronos_cold_sources
   "api/trends/"
   "state/trends/(change|sweep)"
   "state/(check|inventory|pause|restores)"
+  "state/unusual/words"
   "state/apply/(approval|backfill|credential|drain|level|pause|ping|removed|resources|restore|rewind|strikes|upgrade)"
   "state/apply/(pipelines/(cancel|people|resume)|rounds/(alerts|message))")
 

@@ -26,12 +26,15 @@ static const struct {
     const char *one, *many; /* behind a number */
 } kinds[] = {
     {"failed", "run failed", "runs failed"},
+    {"deadline_missed", "deadline was missed", "deadlines were missed"},
+    {"deadline_at_risk", "deadline is at risk", "deadlines are at risk"},
     {"held", "job is held", "jobs are held"},
     {"blocked", "job is blocked", "jobs are blocked"},
     {"missed", "job missed runs", "jobs missed runs"},
     {"silent", "job had no success for too long", "jobs had no success for too long"},
     {"running_too_long", "run takes too long", "runs take too long"},
     {"approval", "run waits for approval", "runs wait for approval"},
+    {"unusual", "run was unusual", "runs were unusual"},
     {"recovered", "job recovered", "jobs recovered"},
     {"deleted", "job was deleted", "jobs were deleted"},
 };
@@ -122,6 +125,11 @@ static bool is_about_hosts(const cJSON *event)
     return strncmp(text_of(event, "event"), "hosts_", strlen("hosts_")) == 0;
 }
 
+static bool is_about_deadline(const cJSON *event)
+{
+    return strncmp(text_of(event, "event"), "deadline_", strlen("deadline_")) == 0;
+}
+
 static void append_miss(struct buffer *out, const cJSON *event)
 {
     const char *reason = text_of(event, "reason");
@@ -151,6 +159,11 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         buffer_appendf(out, " is %s", kind);
     } else if (strcmp(kind, "approval") == 0) {
         buffer_append_string(out, " waits for approval");
+    } else if (strcmp(kind, "unusual") == 0) {
+        buffer_append_string(out, " had an unusual run");
+        append_places(out, event);
+    } else if (is_about_deadline(event)) {
+        buffer_appendf(out, " %s its deadline", strcmp(kind, "deadline_missed") == 0 ? "missed" : "may miss");
     } else if (strcmp(kind, "deleted") == 0) {
         buffer_append_string(out, " was deleted");
     } else if (strcmp(kind, "missed") == 0) {
@@ -284,6 +297,8 @@ static void write_single(struct run_message *message, const cJSON *event)
         strcmp(text_of(event, "event"), "missed") == 0 || strcmp(text_of(event, "status"), "skipped") == 0;
     if (strcmp(text_of(event, "event"), "approval") == 0)
         buffer_appendf(out, "\nTo decide: chronosctl run approve %s (or refuse)\n", text_of(event, "execution"));
+    else if (is_about_deadline(event) && text_of(event, "execution")[0] != '\0')
+        buffer_appendf(out, "\nTo see the round: chronosctl round get %s\n", text_of(event, "execution"));
     else if (text_of(event, "execution")[0] != '\0')
         buffer_appendf(out, "\nTo see %s %s\n",
                        has_not_run ? "the run: chronosctl run get" : "its output: chronosctl run output",

@@ -9,6 +9,7 @@
 #include "state/state_internal.h"
 #include "state/trends/row.h"
 #include "state/inventory/keys_internal.h"
+#include "state/unusual/rows_internal.h"
 
 static enum status wrong_key(struct bytes key, size_t expected, struct error *err)
 {
@@ -290,6 +291,8 @@ enum status state_check_row(enum state_table table, struct bytes key, struct byt
     };
     static_assert(sizeof checks / sizeof checks[0] == STATE_HOSTS, "each table has its check");
     assert(table < STATE_TABLE_COUNT);
+    if (is_unusual_key(table, key))
+        return unusual_check_row(key, row, err);
     if (table == STATE_CALLS)
         return calls_check_row(key, row, err);
     if (table == STATE_TRENDS && is_trend_key(key))

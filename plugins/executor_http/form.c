@@ -348,7 +348,8 @@ static void write_resolve(FILE *out, const struct chronos_run *run, const char *
 
 static void write_alert(FILE *out, const struct event *event)
 {
-    bool is_slow = is_kind(event, "running_too_long");
+    const bool is_slow = is_kind(event, "running_too_long") || is_kind(event, "deadline_at_risk");
+    const bool is_note = is_kind(event, "approval") || is_kind(event, "unusual");
 
     if (value_of(event, "url")[0] != '\0') {
         (void)fputs(",\"links\":[{\"text\":\"Open in Chronos\",", out);
@@ -359,7 +360,7 @@ static void write_alert(FILE *out, const struct event *event)
     put_member(out, "summary", value_of(event, "summary"));
     (void)fputc(',', out);
     put_member(out, "source", value_of(event, "job"));
-    (void)fprintf(out, ",\"severity\":\"%s\",", is_slow ? "warning" : is_kind(event, "approval") ? "info" : "error");
+    (void)fprintf(out, ",\"severity\":\"%s\",", is_slow ? "warning" : is_note ? "info" : "error");
     put_member(out, "timestamp", value_of(event, "at"));
     (void)fputc(',', out);
     put_member(out, "class", value_of(event, "event"));

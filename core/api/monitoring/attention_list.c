@@ -5,6 +5,7 @@
 #include "api/hosts/copies.h"
 #include "api/hosts/hosts.h"
 #include "api/jobs/jobs.h"
+#include "api/monitoring/unusual.h"
 #include "api/request/answer.h"
 #include "api/request/query.h"
 #include "api/request/route.h"
@@ -73,6 +74,8 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
         status = notifiers_write_failing(&scan->reader.health, view, out, err);
     if (status == STATUS_OK)
         status = approvals_append(view, &scan->caller.scope, out, err);
+    if (status == STATUS_OK)
+        status = unusual_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
     return status == STATUS_OK ? hosts_append_paused(view, &scan->caller.scope, out, err) : status;
 }
 

@@ -427,6 +427,7 @@ routes:
       reason: Reason
       round: ExecutionId - the round of a run
       call: text - key of a call
+      unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the member that had the newest attempt
       tag.KEY: map 0..8 of text - value of a current tag of the job; all must match
       overview: boolean - true adds typical_ms; not for CSV
@@ -473,6 +474,7 @@ routes:
       reason: Reason
       round: ExecutionId - the round of a run
       call: text - key of a call
+      unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the member that had the newest attempt
       tag.KEY: map 0..8 of text - value of a current tag of the job; all must match
       overview: boolean - true adds typical_ms; not for CSV
@@ -907,6 +909,7 @@ routes:
       reason: Reason
       round: ExecutionId - the round of a run
       call: text - key of a call
+      unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the member that had the newest attempt
       tag.KEY: map 0..8 of text - not used
       overview: boolean - true adds typical_ms; not for CSV
@@ -1467,6 +1470,7 @@ types:
     output_truncated: boolean
     output_bytes: integer or null
     error: text or null
+    unusual?: text - of a success that is far from the history of its job, such as "succeeded in 2 s, usually 50 min"
     round?: ExecutionId - the id of the run that began its round; runs that ended below feature level 3 have none
     waits_for?: LockWait - while the run waits for a lock
     parents?: list of ExecutionId - runs that started this one
@@ -2202,10 +2206,17 @@ types:
     scheduled_time: time - the due time
     started_at: time or null
     duration_ms: integer or null
+  UnusualRun:
+    job_id: JobId
+    job_name: text
+    execution_id: ExecutionId
+    completed_at: time
+    unusual: text
   AttentionList:
     attention: list of Attention
     notifiers: list of FailingNotifier - those that can't deliver
     approvals?: list of AskedApproval - the oldest 10
+    unusual?: list 0..20 of UnusualRun - the newest of each job in the last 36 hours
     paused_rollouts?: list of PausedRollout - the oldest 20
     lost_hosts?: list of LostHosts - newest first
     paused_hosts?: list of text - at most 10

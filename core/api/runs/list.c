@@ -1,5 +1,5 @@
-/* Lists of runs, newest first: all runs, merged from the tables of open and finished ones; failed runs, from their
- * index; or the runs of one job, along its chain. */
+/* Lists of runs, newest first: all runs, merged from the tables of open and finished ones; failed or unusual runs, from
+ * their index; or the runs of one job, along its chain. */
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +20,7 @@
 #include "history/run_history.h"
 #include "history/run_member.h"
 #include "state/rows/members.h"
+#include "state/unusual/unusual.h"
 
 enum { RUN_ANSWER_MAX = 1 << 20 };
 
@@ -63,7 +64,7 @@ struct run_list_query {
     struct id job;
     uint64_t serial; /* looked up on the pool if only the name or id is known */
     char job_text[JOB_NAME_MAX + 1];
-    bool has_trigger;
+    bool has_trigger, is_unusual;
     uint32_t statuses; /* a bit for each one that is wanted */
     char trigger[32];
     char reason[32], node[NODE_TEXT_SIZE]; /* "": any */
@@ -339,7 +340,7 @@ static enum status list_all(struct run_list_query *query, struct error *err)
     return status;
 }
 
-/* --- failed runs --- */
+/* --- failed and unusual runs --- */
 
 static bool is_indexed(const struct run_list_query *query)
 {
@@ -352,7 +353,7 @@ static enum status list_indexed(struct run_list_query *query, const struct id *e
     query->examined++;
     enum status status = state_get_execution(query->view, execution, &row, err);
     if (status == STATUS_NOT_FOUND)
-        return error_set(err, STATUS_CORRUPT, "the table of failed runs names one that is not there");
+        return error_set(err, STATUS_CORRUPT, "an index of runs names one that is not there");
     return status == STATUS_OK ? list_finished(query, execution, &row, err) : status;
 }
 
@@ -389,6 +390,19 @@ static enum status list_failed(struct run_list_query *query, struct error *err)
         from = stretch.ids[IDS_AT_ONCE - 1];
     }
     return status;
+}
+
+static enum status list_unusual(struct run_list_query *query, struct error *err)
+{
+    const struct id from = cursor_id(&query->page);
+    struct unusual_note note;
+    enum status status = unusual_find(query->view, &from, &note, err);
+    while (status == STATUS_OK && !end_page_if_full(query, id_bytes(&note.execution))) {
+        status = list_indexed(query, &note.execution, err);
+        if (status == STATUS_OK)
+            status = unusual_find_older(query->view, &note, err);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 /* --- runs of one job --- */
@@ -517,6 +531,8 @@ static enum status read_runs(struct run_list_query *query, struct error *err)
         status = find_job(query, err);
     if (status != STATUS_OK)
         return status;
+    if (query->is_unusual)
+        return list_unusual(query, err);
     return query->by_job ? list_chain(query, err) : is_indexed(query) ? list_failed(query, err) : list_all(query, err);
 }
 
@@ -587,15 +603,17 @@ static enum status parse_more(const struct http_request *request, struct run_lis
                          "query parameter reason is one that runs have, such as overlap or user");
     if (http_query_get(request, "node", query->node, sizeof query->node, &parsed) && parsed != STATUS_OK)
         return error_set(err, STATUS_MALFORMED, "query parameter node: bad percent-encoding, or too long");
+    if (query_bool(request, "unusual", &query->is_unusual, &parsed, err) && parsed != STATUS_OK)
+        return parsed;
     parsed = query_text(request, "call", query->call, sizeof query->call, err);
     return parsed != STATUS_OK ? parsed : query_tags_read(request, &query->tags, err);
 }
 
 static enum status parse_filters(const struct http_request *request, struct run_list_query *query, struct error *err)
 {
-    static const char *const known[] = {"limit",      "cursor",   "status", "job",  "since",
-                                        "until",      "trigger",  "reason", "node", "tag.",
-                                        "consistent", "overview", "round",  "call", NULL};
+    static const char *const known[] = {"limit",   "cursor", "status",  "job",  "since",      "until",
+                                        "trigger", "reason", "node",    "tag.", "consistent", "overview",
+                                        "round",   "call",   "unusual", NULL};
     char text[ID_TEXT_SIZE];
     enum status status = query_check(request, known, err), parsed = STATUS_OK;
     if (status != STATUS_OK || (status = query_statuses(request, "status", STATUSES_ALL, &query->statuses, err)))

@@ -13,7 +13,7 @@
 #include "ctl/terminal/text.h"
 #include "ctl/terminal/output.h"
 
-enum { WAITING_MAX = 1000, LINE_MAX = 4096, CELL_WIDTH_MAX = 60, LOSSES_SHOWN = 5 };
+enum { WAITING_MAX = 1000, LINE_MAX = 4096, CELL_WIDTH_MAX = 60, LOSSES_SHOWN = 5, UNUSUAL_SHOWN = 5 };
 #define MINUTE_MS INT64_C(60000)
 
 /* --- reading --- */
@@ -315,6 +315,62 @@ static void append_approvals(const struct invocation *invocation, const cJSON *a
     buffer_deinit(&text);
 }
 
+static const char *text_in(const cJSON *item, const char *name)
+{
+    return member_string(item, name) != NULL ? member_string(item, name) : "?";
+}
+
+/* ", due 3h ago", if the item has that time. */
+static void append_when(struct buffer *text, const char *words, const cJSON *item, const char *name)
+{
+    char when[RELATIVE_TEXT_SIZE];
+    int64_t at_ms;
+    if (!member_time(item, name, &at_ms))
+        return;
+    show_relative(at_ms, clock_system.wall_ms(clock_system.arg), when);
+    buffer_appendf(text, ", %s %s", words, when);
+}
+
+static void append_deadlines(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+{
+    const cJSON *deadline;
+    struct buffer text;
+    buffer_init(&text, LINE_MAX);
+    cJSON_ArrayForEach(deadline, cJSON_GetObjectItemCaseSensitive(attention, "deadlines")) {
+        const bool is_missed = member_is(deadline, "state", "missed");
+        buffer_clear(&text);
+        buffer_appendf(&text, "%s %s", text_in(deadline, "job_name"), is_missed ? "missed it" : "is at risk");
+        append_when(&text, "due", deadline, "at");
+        if (member_string(deadline, "completed_at") != NULL)
+            append_when(&text, "done", deadline, "completed_at");
+        else
+            append_when(&text, "expected", deadline, "expected_at");
+        append_line(invocation, out, "Deadline:", is_missed ? CELL_BAD : CELL_BUSY, &text);
+    }
+    buffer_deinit(&text);
+}
+
+static void append_unusual(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+{
+    const cJSON *run;
+    struct buffer text;
+    int shown = 0;
+    buffer_init(&text, LINE_MAX);
+    cJSON_ArrayForEach(run, cJSON_GetObjectItemCaseSensitive(attention, "unusual")) {
+        buffer_clear(&text);
+        if (shown++ < UNUSUAL_SHOWN) {
+            buffer_append_string(&text, text_in(run, "job_name"));
+            append_when(&text, "ended", run, "completed_at");
+            buffer_appendf(&text, ": %s", text_in(run, "unusual"));
+        } else {
+            buffer_append_string(&text, "and more; see chronosctl run list --unusual");
+        }
+        if (shown <= UNUSUAL_SHOWN + 1)
+            append_line(invocation, out, "Unusual:", CELL_BUSY, &text);
+    }
+    buffer_deinit(&text);
+}
+
 static const char *reason_of(const cJSON *item)
 {
     return member_string(cJSON_GetObjectItemCaseSensitive(item, "health"), "reason");
@@ -424,6 +480,8 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     append_lines(invocation, overview->lines, "comment", "that neither cron nor a job runs", out);
     append_paused_rollouts(invocation, overview->attention, out);
     append_approvals(invocation, overview->attention, out);
+    append_deadlines(invocation, overview->attention, out);
+    append_unusual(invocation, overview->attention, out);
     append_counts(invocation, overview, out);
     if (cJSON_GetArraySize(items) == 0)
         return;

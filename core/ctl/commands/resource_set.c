@@ -476,7 +476,7 @@ const struct command command_notifier_get = {
 
 static const struct flag flags_before_forms[] = {
     {"on", 0, FLAG_LIST, "EVENT[,EVENT...]",
-     "failed, recovered, missed, running_too_long, silent, held, approval (defaults), blocked"},
+     "failed, recovered, missed, running_too_long, silent, held, approval, deadline_at_risk, deadline_missed (defaults), blocked, unusual"},
     JOB_TAG_FLAG,
 };
 static const struct flag flags_after_forms[] = {

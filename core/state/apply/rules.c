@@ -6,6 +6,7 @@
 #include "state/hosts/match.h"
 #include "state/rows/members.h"
 #include "state/rows/recall.h"
+#include "state/unusual/apply_internal.h"
 
 /* --- tallies --- */
 
@@ -371,6 +372,8 @@ enum status forget_rules(struct apply *a, const struct job_spec *spec)
     enum status status = forget_strikes(a, spec->serial);
     if (!status && a->is_level_3)
         status = forget_health(a, spec->serial);
+    if (!status && a->is_level_3)
+        status = usual_forget_job(a, spec->serial);
     if (!status && a->is_level_3)
         status = results_forget(a, spec->serial);
     if (!status && a->is_level_3)

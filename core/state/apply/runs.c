@@ -7,6 +7,7 @@
 #include "state/calls/apply_internal.h"
 #include "state/rows/recall.h"
 #include "state/trends/apply_internal.h"
+#include "state/unusual/apply_internal.h"
 
 /* --- ends of runs --- */
 
@@ -124,10 +125,14 @@ enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_
     status = apply_delete(a, STATE_EXECUTIONS, KEY_BYTES(run->execution));
     if (!status && *ret_had_failed)
         status = apply_delete(a, STATE_FAILED, KEY_BYTES(run->execution));
+    char unusual[ERROR_TEXT_SIZE];
+    struct run_end noted = *end;
     if (!status)
-        status = put_execution(a, run, end);
+        status = unusual_note_end(a, run, &noted, NULL, unusual);
     if (!status)
-        status = trends_recount_run(a, run, end, stored.status);
+        status = put_execution(a, run, &noted);
+    if (!status)
+        status = trends_recount_run(a, run, &noted, stored.status);
     return status ? status : put_failed(a, run, end->status);
 }
 
@@ -158,6 +163,9 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
     ended.names_round = a->is_level_3;
     if (!status && run->extras.on_hosts)
         status = rollout_follow_end(a, &run->execution, end->reason);
+    char unusual[ERROR_TEXT_SIZE];
+    if (!status && a->is_level_3)
+        status = unusual_note_end(a, run, &ended, marks, unusual);
     if (!status)
         status = put_execution(a, run, end);
     if (!status)

@@ -6,6 +6,7 @@
 #include "state/apply/pipelines/pipelines.h"
 #include "state/history.h"
 #include "state/trends/apply_internal.h"
+#include "state/unusual/apply_internal.h"
 
 static bool is_beyond_bytes(const struct apply *a, const struct sweep *sweep)
 {
@@ -51,6 +52,8 @@ static enum status delete_execution(struct apply *a, const struct id *id, const 
         status = apply_delete(a, STATE_FAILED, KEY_BYTES(*id));
     if (!status && a->is_level_3)
         status = rollout_expire(a, id);
+    if (!status && a->is_level_3 && (marks == NULL || (marks->flags & MARKS_HAS_USUAL) != 0))
+        status = unusual_forget_run(a, id);
     if (!status && a->is_level_3)
         status = round_expire(a, round_of(id, execution), marks != NULL && !marks->deleted);
     if (status || !marks)

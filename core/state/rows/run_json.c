@@ -196,6 +196,8 @@ void execution_json(const struct open_run *run, const struct run_end *end, struc
     write_result_code(&w, run);
     write_output(&w, end, scratch);
     member_text(&w, "error", run_error(run, end));
+    if (end->unusual != NULL)
+        json_member_string(&w, "unusual", end->unusual);
     if (end->names_round)
         member_id(&w, "round", EXECUTION_ID_PREFIX, run_round(run));
     approval_write(&w, &run->extras.approval, true);

@@ -1,6 +1,7 @@
 chronos_unit_test(state_record SOURCES rows/test_record.c USES chronos_state)
 chronos_unit_test(state_values SOURCES rows/test_values.c USES chronos_state)
 chronos_unit_test(state_command SOURCES test_command.c USES chronos_state)
+chronos_unit_test(state_unusual_judge SOURCES test_unusual_judge.c USES chronos_state m)
 
 # Checks of a whole state, for all tests that have one.
 add_library(chronos_state_check STATIC state_check.c rounds_check.c copies_check.c)
@@ -12,7 +13,7 @@ if(TARGET storage_lmdb AND TARGET storage_sqlite)
   foreach(path store random check snapshot/snapshot
       apply/jobs apply/decide apply/runs apply/report apply/restore apply/sweep apply/idempotency apply/level2 apply/rewind
       apply/approval apply/rules apply/counts apply/follow apply/selection apply/audit apply/strikes apply/kept apply/pause_limits apply/inventory
-      apply/calls apply/trends)
+      apply/calls apply/trends apply/unusual)
     get_filename_component(test ${path} NAME)
     string(REGEX REPLACE "${test}$" "test_${test}.c" source ${path})
     chronos_unit_test(state_${test} SOURCES ${source} fixture.c USES chronos_state chronos_state_check)

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "state/apply/copies/copies.h"
 #include "state/inventory/apply_internal.h"
+#include "state/unusual/apply_internal.h"
 
 enum status load_host(struct apply *a, uint32_t serial, struct host_row *ret)
 {
@@ -86,6 +87,8 @@ enum status write_host(struct apply *a, const struct host_row *before, const str
         status = copies_follow_host(a, before, after);
     if (!status && after == NULL)
         status = inventory_forget_host(a, serial);
+    if (!status && after == NULL)
+        status = usual_forget_host(a, serial);
     return status ? status : ask_for_visit(a, serial, 0);
 }
 

@@ -3,6 +3,7 @@
 
 #include "state/apply/hosts/hosts_internal.h"
 #include "state/apply/pipelines/pipelines.h"
+#include "state/unusual/apply_internal.h"
 
 enum { RELEASED_DELAY_MS = 1000, ASSIGNMENTS_MAX = 2 * ATTEMPTS_MAX };
 
@@ -67,7 +68,7 @@ static enum status finish(struct rollout *r, struct host_run *run, struct run_re
         return rollout_keep_attempt(r, run);
     r->outputs = report->outputs;
     host_run_end(r, run, report->outcome, report->outcome == RUN_SUCCESS ? if_success : reason);
-    return STATUS_OK;
+    return usual_judge_host_run(r, run, report);
 }
 
 void host_run_release(struct rollout *r, struct host_run *run)

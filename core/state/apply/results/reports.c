@@ -3,6 +3,7 @@
 
 #include "state/apply/results/results_internal.h"
 #include "state/apply/pipelines/pipelines.h"
+#include "state/unusual/apply_internal.h"
 
 struct reporting {
     struct apply *a;
@@ -150,6 +151,8 @@ static enum status report_to_round(struct reporting *p)
     status = take_attempt(p, &r, &run);
     if (!status && p->item.kind != DUE_STARTED)
         status = take_end(p, &r, &run, before.is_packed);
+    if (!status && p->item.kind == DUE_ENDED)
+        status = usual_judge_host_run(&r, &run, &p->item.report);
     if (status)
         return or_absent(status);
     if (p->item.kind == DUE_ENDED)

@@ -18,6 +18,8 @@ static void write_event(struct json_writer *w, const struct event_row *event)
         memcpy(execution.bytes, event->executions.data, sizeof execution.bytes);
         id_format(EXECUTION_ID_PREFIX, &execution, text);
         json_member_string(w, "execution", text);
+    }
+    if (event->executions.size == sizeof(struct id) && event->kind < EVENT_DEADLINE_AT_RISK) { /* those name a round */
         json_member_string(w, "status", run_status_name((enum run_status)event->status));
         json_member_int(w, "attempts", event->attempts);
     }
@@ -109,7 +111,7 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
     struct serial_key job = serial_key((uint64_t)event->serial);
     char key[JOB_NAME_TEXT_SIZE];
     bool is_first = false;
-    if (event->kind == EVENT_APPROVAL) { /* a receiver must not take it for the alert of the job */
+    if (job_event_is_note((enum job_event)event->kind)) { /* a receiver must not take it for the alert of the job */
         struct id execution = {{0}};
         if (event->executions.size == ID_SIZE)
             memcpy(execution.bytes, event->executions.data, ID_SIZE);

@@ -1,0 +1,90 @@
+# ctest: once
+"""Unusual runs on nodes and hosts: the note in lists, overview and status, and the event."""
+import hashlib
+import json
+import unittest
+
+from agents import LISTENS
+from ctl import CtlCase
+from fleet import Fleet
+from harness import Node, Receiver, wait_for
+
+ROOT_TOKEN = f"chr_{1:064x}"
+RUNS_MIN = 7
+NOTE = "printed nothing, usually 40 kB"
+
+
+class Unusual(CtlCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = Node()
+        cls.addClassCleanup(cls.node.close)
+        tokens = cls.node.work / "tokens"
+        tokens.write_text(f"root:{hashlib.sha256(ROOT_TOKEN.encode()).hexdigest()}\n")
+        tokens.chmod(0o600)
+        cls.node.config = f"{LISTENS}\nauth: {{tokens_file: {tokens}}}\n"
+        cls.node.headers = {"Authorization": f"Bearer {ROOT_TOKEN}"}
+        cls.node.start()
+        cls.server = f"127.0.0.1:{cls.node.port}"
+
+    def tearDown(self):
+        for job in self.node.get("/api/v1/jobs").json["jobs"]:
+            self.node.delete(f"/api/v1/jobs/{job['id']}?cancel=true")
+
+    def command(self, name):
+        """It prints 40 kB, unless the file NAME-HOST or NAME-NODE exists."""
+        return f"test -e {self.node.work}/{name}-$CHRONOS_NODE_ID || head -c 40000 /dev/zero | tr '\\0' x"
+
+    def break_after_usual_runs(self, name, *hosts):
+        for _ in range(RUNS_MIN):
+            self.assertNotIn("unusual", self.node.ended(self.node.trigger(name)["id"]))
+        for host in hosts:
+            (self.node.work / f"{name}-{host}").touch()
+        return self.node.ended(self.node.trigger(name)["id"])
+
+    def test_it_is_a_note_and_an_event_but_no_failure(self):
+        with Receiver() as asking, Receiver() as other:
+            for name, fields in (("asking", {"webhook": asking.url, "on": ["unusual"]}), ("other", {"webhook": other.url})):
+                self.node.put(f"/api/v1/notifiers/{name}", {"group_wait": "0s", **fields})
+                self.addCleanup(self.node.delete, f"/api/v1/notifiers/{name}")
+            runs = []
+            for name in ("dump", "copy"):
+                self.node.create(name=name, schedule="@manually", command=self.command(name), tags={"team": name})
+                runs.append(self.break_after_usual_runs(name, self.node.get("/api/v1/cluster/status").json["leader_id"]))
+                wait_for(lambda: len(asking.received) == len(runs), "the message")
+            self.assertEqual(other.received, [])
+        self.assertEqual((runs[0]["status"], runs[0]["unusual"], self.job("dump")["health"]["state"]), ("success", NOTE, "ok"))
+        message = json.loads(asking.received[0][-1])
+        self.assertEqual((message["subject"], message["events"][0]["summary"], message["events"][0]["alert_key"]),
+                         ("dump had an unusual run", f"dump had an unusual run: {NOTE}", runs[0]["id"]))
+
+        first = self.node.get("/api/v1/executions?unusual=true&limit=1").json
+        second = self.node.get(f"/api/v1/executions?unusual=true&limit=1&cursor={first['next_cursor']}").json
+        self.assertEqual(second["executions"] + first["executions"], runs)
+        self.assertEqual(self.node.get("/api/v1/jobs/dump/executions?unusual=true").json["executions"], runs[:1])
+        self.assertEqual(self.node.get("/api/v1/executions?unusual=perhaps").status, 400)
+
+        overview = self.node.get("/api/v1/attention").json
+        self.assertEqual(([item["execution_id"] for item in overview["unusual"]], overview["attention"]), ([runs[1]["id"], runs[0]["id"]], []))
+        self.assertRegex("".join(self.ctl("status", environment={"CHRONOS_TOKEN": ROOT_TOKEN})), f"Unusual:  dump, ended .*: {NOTE}")
+        token = self.node.post("/api/v1/tokens", {"name": "tom", "role": "viewer", "tags": {"team": "copy"}}).json["token"]
+        for path, member in (("attention", "unusual"), ("executions?unusual=true", "executions")):
+            answer = self.node.request("GET", f"/api/v1/{path}", headers={"Authorization": f"Bearer {token}"})
+            self.assertEqual([item["job_name"] for item in answer.json[member]], ["copy"])
+
+    def test_each_host_has_its_own_history(self):
+        with Fleet(self.node) as fleet:
+            fleet.add("web-1", "web-2", "web-3")
+            fleet.job("all", command=self.command("all"))
+            fleet.job("one", hosts="web-1", all=False, command=self.command("one"))
+            (self.node.work / "all-web-3").touch()  # it never prints
+            self.assertRegex(self.break_after_usual_runs("all", "web-1", "web-2")["unusual"], rf"^2 hosts \((web-[12]), web-[12]\): \1 {NOTE}$")
+            self.assertEqual(self.break_after_usual_runs("one", "web-1")["unusual"], NOTE)
+            (self.node.work / "all-web-1").unlink()
+            self.assertEqual(fleet.run("all")["unusual"], f"web-2 {NOTE}")
+            self.assertLess(self.node.delete("/api/v1/hosts/web-2").status, 300)
+            self.assertNotIn("unusual", fleet.run("all"))
+
+
+if __name__ == "__main__":
+    unittest.main()
