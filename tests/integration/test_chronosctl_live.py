@@ -100,11 +100,19 @@ class Daily(CtlCase):
     def test_a_running_run_comes_before_those_that_wait(self):
         self.create("slow", "echo begun; sleep 600", concurrency="queue")
         first = self.node.trigger("slow")["id"]
-        wait_for(lambda: self.node.get(f"/api/v1/executions/{first}/output").body == b"begun\n", "the start")
+        wait_for(lambda: self.node.get(f"/api/v1/executions/{first}/output").body == b"begun\n", "the output")
+        wait_for(lambda: self.node.executions("slow", status="running"), "the report of the start")
         second = self.node.trigger("slow")["id"]
         self.assertEqual(self.names("run", "get", "slow"), [first])
         self.assertEqual(self.out("job", "logs", "slow"), "begun\n")
         self.assertEqual(self.names("run", "cancel", "--job", "slow"), [second, first])
+
+    def test_calls_of_several_statuses(self):
+        self.create("remind", "false")
+        self.out("call", "add", "remind", "--key", "later", "--at", "in 2h")
+        self.out("call", "add", "remind", "--key", "now")
+        wait_for(lambda: self.names("call", "list", "remind", "--status", "failed"), "the failure")
+        self.assertEqual(self.names("call", "list", "remind", "--status", "failed,running,waiting"), ["now", "later"])
 
     def test_tags(self):
         tag = ["--tag", "team=a"]

@@ -13,6 +13,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/copies.h"
+#include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
 
 enum { SHOWN_DEFAULT = 50, BATCH_BYTES = 48 * 1024, BODY_MAX = 1 << 20 };
@@ -282,24 +283,47 @@ static void hint_at_others(struct invocation *invocation)
     cJSON_Delete(job);
 }
 
+/* Appends the calls of one status (NULL: the default) to those of *answer, which may be NULL. */
+static int read_calls(struct invocation *invocation, const char *status, cJSON **answer)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    cJSON *calls = cJSON_GetObjectItemCaseSensitive(*answer, "calls"), *more = NULL, *call;
+    struct buffer path;
+    int code = calls_path(invocation, NULL, &path);
+    if (status != NULL)
+        query_append(&path, "status", status);
+    if (arguments_has(arguments, "group"))
+        query_append(&path, "group", arguments_text(arguments, "group"));
+    if (code == EXIT_CODE_OK)
+        code = rest_list(invocation, path.data, "calls", arguments_number(arguments, "limit", SHOWN_DEFAULT),
+                         calls != NULL ? &more : answer);
+    while ((call = cJSON_DetachItemFromArray(cJSON_GetObjectItemCaseSensitive(more, "calls"), 0)) != NULL)
+        (void)cJSON_AddItemToArray(calls, call); /* allocates nothing */
+    if (calls != NULL)
+        cJSON_DeleteItemFromObjectCaseSensitive(*answer, "next_cursor"); /* it belongs to one status */
+    cJSON_Delete(more);
+    buffer_deinit(&path);
+    return code;
+}
+
 static int run_call_list(struct invocation *invocation)
 {
-    static const char *const filters[] = {"status", "group"};
     const struct arguments *arguments = &invocation->arguments;
-    struct buffer path;
+    struct buffer statuses;
     cJSON *answer = NULL;
-    int code = calls_path(invocation, NULL, &path);
-    for (size_t i = 0; i < sizeof filters / sizeof filters[0]; i++)
-        if (arguments_has(arguments, filters[i]))
-            query_append(&path, filters[i], arguments_text(arguments, filters[i]));
-    if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "calls", arguments_number(arguments, "limit", SHOWN_DEFAULT), &answer);
+    int code;
+    buffer_init(&statuses, PATH_BYTES_MAX);
+    selection_join(arguments, "status", &statuses);
+    char *rest = statuses.data;
+    do
+        code = read_calls(invocation, strsep(&rest, ","), &answer);
+    while (code == EXIT_CODE_OK && rest != NULL);
     if (code == EXIT_CODE_OK)
         code = show_calls(invocation, answer, cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "calls"), 0));
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE && !arguments_has(arguments, "status"))
         hint_at_others(invocation);
     cJSON_Delete(answer);
-    buffer_deinit(&path);
+    buffer_deinit(&statuses);
     return code;
 }
 
@@ -414,7 +438,7 @@ static const struct flag add_flags[] = {
     END_OF_FLAGS,
 };
 static const struct flag list_flags[] = {
-    {"status", 0, FLAG_TEXT, "STATUS", "waiting (default), running or failed"},
+    {"status", 0, FLAG_LIST, "STATUSES", "any of waiting,running,failed (default waiting); --limit counts for each"},
     {"group", 0, FLAG_TEXT, "GROUP", "only the calls of this group"},
     {"limit", 0, FLAG_NUMBER, "N", "show at most N calls (default 50)"},
     END_OF_FLAGS,

@@ -103,7 +103,7 @@ static int run_execution_give_up(struct invocation *invocation)
 /* --- flags and help --- */
 
 static const struct flag execution_hosts_flags[] = {
-    {"status", 0, FLAG_TEXT, "STATUS",
+    {"status", 0, FLAG_LIST, "STATUSES",
      "pending, running, success, failed (also timeout, lost), unknown, skipped, cancelled"},
     {"limit", 0, FLAG_NUMBER, "N", "show at most N hosts (default: all)"},
     WIDE_FLAG,

@@ -202,7 +202,7 @@ const struct command command_host_get = {
 
 static const struct flag host_runs_flags[] = {
     {"job", 'j', FLAG_TEXT, "JOB", "only runs of this job"},
-    {"status", 0, FLAG_TEXT, "STATUS", "only runs with this status, such as running, failed or unknown"},
+    {"status", 0, FLAG_LIST, "STATUSES", "only runs with one of these, such as running,failed,unknown"},
     {"limit", 0, FLAG_NUMBER, "N", "show at most N runs (default 50)"},
     WIDE_FLAG,
     END_OF_FLAGS,

@@ -234,11 +234,13 @@ static int run_job_list(struct invocation *invocation)
     struct buffer path;
     cJSON *answer = NULL;
     int64_t limit = arguments_number(&invocation->arguments, "limit", 0);
-    static const char *const flags[][2] = {
-        {"health", "health"}, {"last-status", "last_status"}, {"node", "node"}, {"sort", "sort"}};
+    static const char *const same[] = {"node", "sort"};
     int code = job_list_path(invocation, &path);
-    for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
-        selection_query(&invocation->arguments, flags[i][0], flags[i][1], &path);
+    selection_query(&invocation->arguments, "health", "health", &path);
+    selection_query(&invocation->arguments, "last-status", "last_status", &path);
+    for (size_t i = 0; i < sizeof same / sizeof *same; i++)
+        if (arguments_has(&invocation->arguments, same[i]))
+            query_append(&path, same[i], arguments_text(&invocation->arguments, same[i]));
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "jobs", limit, &answer);
     buffer_deinit(&path);
