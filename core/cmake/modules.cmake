@@ -11,6 +11,7 @@ set(chronos_cold_sources
   "run/(copies|drain|instances|node_sandbox|reattach|strikes|trial)"
   "api/trends/"
   "state/trends/(change|sweep)"
+  "(job|scheduler|state)/deadline"
   "state/(check|inventory|pause|restores)"
   "state/unusual/words"
   "state/apply/(approval|backfill|credential|drain|level|pause|ping|removed|resources|restore|rewind|strikes|upgrade)"

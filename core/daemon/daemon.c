@@ -297,6 +297,7 @@ static enum status open_scheduler(struct node *node, struct error *err)
         .trends_max_bytes = (uint64_t)config->storage.trends_max_bytes,
         .selects = leader_selects_job,
         .read_label = leader_read_label,
+        .begin_view = leader_begin_view,
         .team_of = leader_team_of,
         .arg = node->cluster,
         .lacks_key = leader_lacks_key,

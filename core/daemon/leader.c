@@ -42,6 +42,12 @@ void leader_read_label(void *cluster, uint64_t serial, struct job_label *ret)
     state_view_end(&view);
 }
 
+bool leader_begin_view(void *cluster, struct state_view *ret)
+{
+    struct error ignored; /* the next read or write of the state reports it */
+    return state_view_begin(cluster_state(cluster), ret, &ignored) == STATUS_OK;
+}
+
 bool leader_selects_job(void *cluster, uint64_t serial, struct bytes names, struct bytes tags)
 {
     struct state_view view;

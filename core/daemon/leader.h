@@ -27,8 +27,9 @@ struct leader {
 };
 
 struct leader_ops leader_ops(struct leader *leader);
-/* `read_label` and `selects` of scheduler_config; arg is the cluster. */
+/* `read_label`, `begin_view` and `selects` of scheduler_config; arg is the cluster. */
 void leader_read_label(void *cluster, uint64_t serial, struct job_label *ret);
+bool leader_begin_view(void *cluster, struct state_view *ret);
 bool leader_selects_job(void *cluster, uint64_t serial, struct bytes names, struct bytes tags);
 /* `team_of` of scheduler_config; arg is the cluster. */
 const struct team *leader_team_of(void *cluster, const struct teams *teams, uint64_t serial);

@@ -13,6 +13,7 @@
 #include "job/command_text.h"
 #include "job/config_warnings.h"
 #include "job/expect.h"
+#include "job/deadline.h"
 #include "job/fields.h"
 #include "job/hosts.h"
 #include "job/links.h"
@@ -636,6 +637,7 @@ static void parse(struct parsing *p)
     check_detaching(p);
     hosts_read_rollout(&p->fields, p->job, &p->out);
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
+    deadline_read(&p->fields, &p->job->spec.rules, &p->out);
     autonomous_read(&p->fields, p->stored, p->schedule, p->job, &p->out);
     p->no_memory |= !pipeline_read(&p->fields, p->schedule, p->job, &p->out);
     expect_read(&p->fields, &p->job->spec, &p->out);

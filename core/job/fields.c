@@ -111,6 +111,10 @@ const struct job_field job_fields[] = {
              "[hosts](hosts.md#placement) instead."},
     {.name = "rollout", OWN("map"), .level = 3,
      .help = "How a run [proceeds over its hosts](hosts.md#rollout)."},
+    {.name = "deadline", OWN("time of day or duration"), .level = 3,
+     FLAG("deadline", "TIME", "notify if the job and those after it are not done by then: 06:00, or 2h; '': none"),
+     .help = "The job and the jobs after it must have succeeded by this [deadline](deadlines.md): `\"06:00\"`, or `2h` "
+             "after the due time."},
     {.name = "autonomous", OWN("true or false"), .level = 3, .standard = "false",
      FLAG("autonomous", NULL, "the host runs the schedule, also without the cluster; =false ends that"),
      .help = "`true`: the agent of each host [runs the schedule](autonomous.md), also without the cluster."},

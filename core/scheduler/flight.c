@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "scheduler/deadlines.h"
 #include "scheduler/scheduler_internal.h"
 
 bool flight_can_begin(const struct scheduler *s)
@@ -136,6 +137,8 @@ void flight_release(struct scheduler *s, struct flight *flight)
     s->rewinds -= flight->type == COMMAND_REWIND;
     if (flight->type == COMMAND_HOST_PRESENCE)
         losses_release(s);
+    else if (flight->type == COMMAND_DEADLINE)
+        deadlines_release(s);
     while (flight->place_count > 0)
         place_free(s, &flight->places[--flight->place_count]);
     flight->used = false;

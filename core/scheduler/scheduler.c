@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scheduler/deadlines.h"
 #include "scheduler/offers_internal.h"
 #include "state/restores.h"
 
@@ -202,6 +203,8 @@ static enum status put_job(struct scheduler *s, uint64_t serial, struct bytes ro
     set_mark(s, job, marks);
     s->events_ms = INT64_MIN; /* which events are wanted may have changed */
     hold_watch(s, job);
+    if (s->deadlines != NULL && is_edited)
+        deadlines_follow_edits(s);
     if (is_edited)
         pass_forget(s, job); /* the new schedule has other slots */
     return STATUS_OK;
@@ -368,6 +371,8 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
         fleet_change(s, change);
         break;
     case CHANGE_DEADLINE:
+        deadlines_change(s, change);
+        break;
     case CHANGE_ROUND:
     case CHANGE_HOST_SETUP:
     case CHANGE_HOST_RUN:
@@ -511,6 +516,7 @@ static void drop_rows(struct scheduler *s)
     resources_deinit(s);
     fleet_deinit(s);
     calls_deinit(s);
+    deadlines_free(s);
 }
 
 static void init_rows(struct scheduler *s)
@@ -643,6 +649,8 @@ enum status scheduler_load(struct scheduler *s, struct state_view *view, struct 
     enum status status = fleet_load(s, view, err);
     if (status == STATUS_OK)
         status = calls_load(s, view, err);
+    if (status == STATUS_OK)
+        status = deadlines_load(s, view, err);
     return status != STATUS_OK ? status : load_times(s, view, err);
 }
 
@@ -724,6 +732,8 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_slots,
     fleet_propose(s, now_ms);
     events_propose(s, now_ms);
     notes_propose(s, now_ms);
+    if (s->deadlines != NULL)
+        deadlines_propose(s, now_ms);
     watched_propose(s, now_ms);
     backfills_propose(s, now_ms);
     if (decide_slots) {
@@ -766,6 +776,8 @@ static int64_t next_of_rules(const struct scheduler *s)
         next = watched_next_ms(s);
     if (fleet_next_ms(s) < next)
         next = fleet_next_ms(s);
+    if (s->deadlines != NULL && deadlines_next_ms(s) < next)
+        next = deadlines_next_ms(s);
     if (s->call_turns.count > 0 && heap_peek(&s->call_turns)->key < next)
         next = heap_peek(&s->call_turns)->key;
     if (warning != NULL && warning->key < next)

@@ -3,6 +3,7 @@
 
 #include "state/copies/keys_internal.h"
 #include "state/calls/rows_internal.h"
+#include "state/deadlines/deadlines.h"
 #include "state/hosts/keys_internal.h"
 #include "state/rows/alerts.h"
 #include "state/rows/audit.h"
@@ -173,7 +174,7 @@ static enum status check_links(struct bytes key, struct bytes row, struct error 
     uint8_t kind = *(const uint8_t *)key.data;
     if (key.size < 2 || key.size > LINK_KEY_MAX || kind < LINK_PARENT || kind >= LINK_KIND_END)
         return error_set(err, STATUS_CORRUPT, "the key is not a link");
-    return link_row_decode(row, &link, err);
+    return kind >= LINK_DEADLINE ? deadline_check_row(key, row, err) : link_row_decode(row, &link, err);
 }
 
 static enum status check_events(struct bytes key, struct bytes row, struct error *err)

@@ -444,7 +444,7 @@ static bool is_too_early(const struct edit *edit, const struct job_spec *spec)
     bool needs_level = job_rules_are_used(&spec->rules) || spec->concurrency >= CONCURRENCY_QUEUE;
     uint32_t level = cluster_feature_level(edit->api->config.cluster);
     bool needs_level_3 =
-        spec->rules.hosts.size > 0 || spec->rules.ping_grace_ms > 0 ||
+        spec->rules.hosts.size > 0 || spec->rules.ping_grace_ms > 0 || spec->rules.deadline != 0 ||
         spec->rules.param_names.size + spec->rules.outputs.size + spec->rules.skip_exit_codes.size > 0 ||
         spec->rules.approval_role != 0 || spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS;
     return (needs_level && level < 2) ||

@@ -11,6 +11,7 @@
 #include "api/request/route.h"
 #include "api/request/scan.h"
 #include "api/runs/approvals.h"
+#include "history/deadlines.h"
 #include "history/notifier_health.h"
 #include "history/run_history.h"
 #include "index/attention_scan.h"
@@ -76,6 +77,8 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
         status = approvals_append(view, &scan->caller.scope, out, err);
     if (status == STATUS_OK)
         status = unusual_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
+    if (status == STATUS_OK)
+        status = deadlines_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
     return status == STATUS_OK ? hosts_append_paused(view, &scan->caller.scope, out, err) : status;
 }
 

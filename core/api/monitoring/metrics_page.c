@@ -7,6 +7,7 @@
 #include "api/request/operation.h"
 #include "api/request/route.h"
 #include "api/request/scan.h"
+#include "history/deadlines.h"
 #include "history/notifier_health.h"
 #include "index/attention_scan.h"
 
@@ -107,13 +108,26 @@ static void write_notifier(void *arg, const char *name, const struct job_health 
     buffer_appendf(arg, "chronos_notifier_failing{notifier=\"%s\"} %d\n", name, health_needs_attention(health->state));
 }
 
+static enum status write_deadlines(const struct attention_scan *scan, struct state_view *view, struct buffer *out,
+                                   struct error *err)
+{
+    struct deadline_reader reader;
+    struct deadline_alarms alarms;
+    deadline_reader_init(&reader, view, &scan->caller.scope, scan->reader.health.now_ms, err);
+    const enum status status = deadline_alarms_read(&reader, &alarms);
+    metrics_head(out, "chronos_deadlines", "gauge", "Jobs whose deadline is at risk or was missed.");
+    buffer_appendf(out, "chronos_deadlines{state=\"at_risk\"} %u\nchronos_deadlines{state=\"missed\"} %u\n",
+                   alarms.at_risk, alarms.missed);
+    return status;
+}
+
 static enum status read_health(void *data, struct state_view *view, struct buffer *unused, struct error *err)
 {
     struct health_metrics *metrics = data;
     struct buffer *out = &metrics->text;
     (void)unused;
     enum status status = attention_scan_read(&metrics->scan, view, err);
-    if (status != STATUS_OK)
+    if (status != STATUS_OK || (status = write_deadlines(&metrics->scan, view, out, err)) != STATUS_OK)
         return status;
     metrics_head(out, "chronos_jobs_by_health", "gauge", "Jobs with this health.");
     for (int state = 0; state < HEALTH_COUNT; state++)

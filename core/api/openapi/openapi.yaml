@@ -1477,6 +1477,8 @@ types:
     fencing_number?: integer - of the newest attempt, if it got locks; greater than that of each earlier holder
     typical_ms?: integer or null - with overview=true; usual duration of the job
     has_overrides?: boolean - with overview=true on one run; true if its trigger changed `config`
+    expected_at?: time - end of an open run, by its usual duration
+    deadline?: Deadline - of its job, or else of the first job of its round
     context?: any - events of a notification
     approval?: RunApproval
     params?: map of any
@@ -1578,9 +1580,22 @@ types:
     counts: StepCounts
     resumes: integer
     lost_parts: boolean - retention has deleted some of it
+    expected_at?: time - end of an open round, by the usual durations
+    deadline?: Deadline - the most urgent one
     can_resume?: boolean - a resume without a body would repeat steps; not in lists
     steps?: list of Step - parents come first
     is_truncated?: boolean - steps, edges or outputs are left out
+  Deadline:
+    at: time
+    state: on_time|at_risk|missed|met
+    expected_at: time or null
+    completed_at: time or null - when the job and the steps below it had succeeded
+    job_name: text or null
+  LateDeadline:
+    like: Deadline
+    job_id: JobId
+    round: ExecutionId
+    scheduled_time: time
   StepCounts: map of integer - steps, by StepStatus
   RoundPage:
     rounds: list of Round
@@ -1594,6 +1609,7 @@ types:
     needs_approval?: boolean
   Step:
     like: StepJob
+    deadline?: Deadline
     status: StepStatus
     reason: Reason or null
     execution_id?: ExecutionId
@@ -2217,6 +2233,7 @@ types:
     notifiers: list of FailingNotifier - those that can't deliver
     approvals?: list of AskedApproval - the oldest 10
     unusual?: list 0..20 of UnusualRun - the newest of each job in the last 36 hours
+    deadlines: list of LateDeadline - at risk or missed, one for each job; at most 50
     paused_rollouts?: list of PausedRollout - the oldest 20
     lost_hosts?: list of LostHosts - newest first
     paused_hosts?: list of text - at most 10
@@ -2362,6 +2379,7 @@ job_fields:
   rollout?: Rollout
   autonomous?: boolean
   cron_entry?: text 1..
+  deadline?: text 1..
   params?: map 0..JOB_PARAMS_MAX of Param
   outputs?: list 0..JOB_OUTPUTS_MAX of text or map of text
   skip_exit_codes?: list of integer 1..255

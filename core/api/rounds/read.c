@@ -16,6 +16,7 @@ enum { PAGE_WORK_MAX = 100000 /* rounds, runs and steps that one page reads; it 
 struct reading {
     const struct reading_type *type;
     struct scope scope;
+    int64_t now_ms;
     struct id round;
     char job[JOB_REFERENCE_SIZE];
     struct page page;
@@ -199,7 +200,7 @@ static enum status write_list(const struct reading *reading, struct round_reader
 static enum status read_in_pool(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     const struct reading *reading = data;
-    struct round_reader r = {.view = view, .scope = &reading->scope, .err = err};
+    struct round_reader r = {.view = view, .scope = &reading->scope, .err = err, .now_ms = reading->now_ms};
     struct json_writer w = json_writer_on(out);
     return reading->type->write(reading, &r, &w);
 }
@@ -213,7 +214,8 @@ static void handle_read(void *arg, const struct http_request *request, const str
         answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
         return;
     }
-    *reading = (struct reading){.type = match->route->data, .scope = api->caller.scope};
+    *reading = (struct reading){
+        .type = match->route->data, .scope = api->caller.scope, .now_ms = cluster_wall_ms(api->config.cluster)};
     if (query_check(request, reading->type->query, &err) == STATUS_OK &&
         reading->type->parse(request, match, reading, &err) == STATUS_OK) {
         scan_start(api, request, read_in_pool, reading, free);

@@ -9,6 +9,7 @@
 #include "api/request/query.h"
 #include "api/request/route.h"
 #include "api/runs/runs.h"
+#include "history/deadlines.h"
 #include "history/lock_users.h"
 #include "history/run_history.h"
 #include "history/run_json.h"
@@ -74,6 +75,14 @@ static enum status add_overview(struct state_view *view, const struct id *execut
     return status == STATUS_OK ? run_history_add_typical(view, serial, out, err) : status;
 }
 
+static enum status add_deadline(const struct api *api, struct state_view *view, const struct id *execution,
+                                struct buffer *out, struct error *err)
+{
+    struct deadline_reader reader;
+    deadline_reader_init(&reader, view, &api->caller.scope, cluster_wall_ms(api->config.cluster), err);
+    return deadline_append_to_run(&reader, execution, out);
+}
+
 static void handle_execution_get(void *arg, const struct http_request *request, const struct route_match *match)
 {
     static const char *const known[] = {"consistent", "overview", NULL};
@@ -97,6 +106,8 @@ static void handle_execution_get(void *arg, const struct http_request *request, 
             status = execution_write(&view, &execution, &body, &err);
         if (status == STATUS_OK)
             status = lock_wait_append(&view, &execution, &api->caller.scope, &body, &err);
+        if (status == STATUS_OK)
+            status = add_deadline(api, &view, &execution, &body, &err);
         if (status == STATUS_OK && has_overview)
             status = add_overview(&view, &execution, &body, &err);
         state_view_end(&view);

@@ -16,6 +16,7 @@
 #include "api/runs/csv.h"
 #include "api/runs/runs.h"
 #include "base/codec.h"
+#include "history/deadlines.h"
 #include "history/lock_users.h"
 #include "history/run_history.h"
 #include "history/run_member.h"
@@ -74,14 +75,16 @@ struct run_list_query {
     struct query_tags tags;                /* texts "key=value" that the job must have */
     struct scope scope;                    /* of the caller */
     bool has_typical;                      /* show the usual duration of the jobs */
-    struct state_view jobs; /* open if there is a scope, a tag or has_typical: a walk must not use its own view */
+    struct state_view
+        jobs; /* open if there is a scope, a tag, has_typical or a deadline: a walk must not use its own view */
     struct known_job known[KNOWN_JOBS];
     struct known_typical typicals[KNOWN_JOBS];
     bool is_csv;
     struct buffer text; /* the answer */
     /* valid while the list is read */
     struct state_view *view;
-    int64_t clock_behind_ms;
+    int64_t now_ms, clock_behind_ms;
+    struct deadline_reader deadlines; /* of `jobs` if there are any */
     struct json_writer w;
     uint32_t listed, examined;
     struct id next; /* the first run of the next page */
@@ -151,13 +154,18 @@ static enum status add_typical(struct run_list_query *query, uint64_t serial, st
     return STATUS_OK;
 }
 
-static enum status list_run(struct run_list_query *query, uint64_t serial, struct bytes json, struct error *err)
+static enum status list_run(struct run_list_query *query, const struct id *id, bool is_open, uint64_t serial,
+                            struct bytes json, struct error *err)
 {
     query->listed++;
     if (query->is_csv)
         return run_csv_append(json, &query->text, err);
     json_raw(&query->w, json.data, json.size);
-    return query->has_typical && query->text.failed == STATUS_OK ? add_typical(query, serial, err) : STATUS_OK;
+    const enum status status =
+        is_open || query->deadlines.has_any ? deadline_append_to_run(&query->deadlines, id, &query->text) : STATUS_OK;
+    return status == STATUS_OK && query->has_typical && query->text.failed == STATUS_OK
+               ? add_typical(query, serial, err)
+               : status;
 }
 
 static enum run_status open_status(const struct open_run *open)
@@ -189,8 +197,9 @@ static enum status list_open(struct run_list_query *query, const struct open_run
                              ? lock_wait_append(query->view, &open->execution, &query->scope, &one, err)
                              : STATUS_OK;
     if (status == STATUS_OK)
-        status = one.failed == STATUS_OK ? list_run(query, open->serial, buffer_bytes(&one), err)
-                                         : error_set(err, one.failed, "a run does not fit into memory");
+        status = one.failed == STATUS_OK
+                     ? list_run(query, &open->execution, true, open->serial, buffer_bytes(&one), err)
+                     : error_set(err, one.failed, "a run does not fit into memory");
     buffer_deinit(&one);
     return status;
 }
@@ -209,7 +218,7 @@ static enum status list_finished(struct run_list_query *query, const struct id *
         facts.node = run_member(row->json, "node_id");
     if (query->call[0] != '\0' && row->trigger == TRIGGER_CALL)
         facts.call = run_member(row->json, RUN_MEMBER_CALL_KEY);
-    return wants(query, &facts) ? list_run(query, row->serial, row->json, err) : STATUS_OK;
+    return wants(query, &facts) ? list_run(query, execution, false, row->serial, row->json, err) : STATUS_OK;
 }
 
 /* Stops the walk at the first row of the next page. */
@@ -542,8 +551,12 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     (void)out; /* the answer's type depends on the request */
     query->view = view;
     query->w = json_writer_on(&query->text);
-    enum status status =
-        looks_at_jobs(query) || query->has_typical ? state_view_begin(view->state, &query->jobs, err) : STATUS_OK;
+    deadline_reader_init(&query->deadlines, view, &query->scope, query->now_ms, err);
+    if (query->deadlines.has_any)
+        query->deadlines.outlook.view = &query->jobs;
+    enum status status = looks_at_jobs(query) || query->has_typical || query->deadlines.has_any
+                             ? state_view_begin(view->state, &query->jobs, err)
+                             : STATUS_OK;
     if (status != STATUS_OK)
         return status;
     if (query->is_csv) {
@@ -659,6 +672,7 @@ static void start_list(struct api *api, const struct http_request *request, stru
     enum status status = STATUS_OK;
     struct bytes accept = http_header_get(request, "Accept");
     query->scope = api->caller.scope;
+    query->now_ms = cluster_wall_ms(api->config.cluster);
     query->is_csv = accept.size > 0 && memmem(accept.data, accept.size, csv_type, sizeof csv_type - 1) != NULL;
     buffer_init(&query->text, API_ANSWER_MAX);
     if (job.size > 0) {

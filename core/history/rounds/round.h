@@ -4,6 +4,7 @@
 #define CHRONOS_HISTORY_ROUNDS_ROUND_H
 
 #include "auth/caller.h"
+#include "history/deadlines.h"
 #include "history/rounds/graph.h"
 #include "state/rounds/resume.h"
 
@@ -12,11 +13,13 @@ enum {
     ROUND_OUTPUTS_SHOWN = 16 << 20, /* bytes of an answer, behind which steps lack their outputs */
 };
 
-/* Set the first three members, and zero the others. */
+/* Set the first four members, and zero the others. */
 struct round_reader {
     struct state_view *view;
     const struct scope *scope;
     struct error *err;
+    int64_t now_ms; /* 0: the time of the newest entry, for the answer to a change */
+    struct deadline_reader deadlines;
     struct round round;
     uint64_t work; /* steps that it has read */
     /* From round_survey: */

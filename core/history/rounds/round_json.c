@@ -103,7 +103,9 @@ static enum status begin_round(struct round_reader *r, struct json_writer *w)
     const enum status status =
         is_visible ? state_get_step_params(r->view, &r->round, (uint64_t)row->first, &params, r->err) : STATUS_OK;
     values_write(w, "params", params);
-    return status;
+    if (r->deadlines.scope == NULL)
+        deadline_reader_init(&r->deadlines, r->view, r->scope, r->now_ms != 0 ? r->now_ms : r->view->stamp_ms, r->err);
+    return status != STATUS_OK ? status : deadline_write_of_round(&r->deadlines, &r->round.id, row->active > 0, w);
 }
 
 static struct shown_job begin_step(struct round_reader *r, uint64_t serial, const struct shown_step *step,
@@ -175,6 +177,8 @@ static enum status write_step(struct round_reader *r, struct graph *graph, const
     write_flag(w, "needs_approval", job.needs_approval);
     if (job.is_visible)
         status = write_result(r, graph, node->serial, &step.row, w);
+    if (status == STATUS_OK)
+        status = deadline_write_of_step(&r->deadlines, &(struct deadline_key){r->round.id, node->serial}, w);
     json_object_end(w);
     return status;
 }

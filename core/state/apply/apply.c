@@ -9,6 +9,7 @@
 #include "state/apply/copies/copies.h"
 #include "state/calls/apply_internal.h"
 #include "state/apply/pipelines/pipelines.h"
+#include "state/deadlines/apply_internal.h"
 #include "state/level.h"
 #include "state/inventory/apply_internal.h"
 
@@ -149,7 +150,7 @@ static enum status dispatch(struct apply *a, enum command_type type)
     case COMMAND_CALLS_TAKE:
         return a->is_level_3 ? apply_calls_take(a) : apply_malformed(a);
     case COMMAND_DEADLINE:
-        break;
+        return a->is_level_3 ? apply_deadline(a) : apply_malformed(a);
     }
     return error_set(a->err, STATUS_NOT_IMPLEMENTED,
                      "the command has type %u, written by a newer version of Chronos; skipping it would let the "

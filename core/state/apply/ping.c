@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/apply/apply_internal.h"
+#include "state/deadlines/apply_internal.h"
 
 /* A client that got no answer sends its ping again. */
 enum { PING_REPEAT_MS = 10000 };
@@ -60,6 +61,8 @@ static enum status begin_reported(struct apply *a, const struct ping *ping, cons
     marks->newest = ret->execution;
     await(a, spec, ret);
     enum status status = insert_open(a, ret);
+    if (!status && a->is_level_3)
+        status = deadlines_begin(a, spec, ret, (marks->flags & MARKS_HAS_DEPENDENTS) != 0);
     if (status || !is_early)
         return status;
     tally->reported_slot_ms = ping->slot_ms;

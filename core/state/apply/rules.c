@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/apply/pipelines/pipelines.h"
+#include "state/deadlines/apply_internal.h"
 #include "state/hosts/match.h"
 #include "state/rows/members.h"
 #include "state/rows/recall.h"
@@ -340,7 +341,9 @@ enum status settle_edit(struct apply *a, const struct job_spec *before, const st
     if (!have_rules(a, before, after))
         return STATUS_OK;
     marks->flags = marks_flags_of(&after->rules, marks->flags);
-    if (!has_same_lists(old, &after->rules)) {
+    if (old->deadline != 0 || after->rules.deadline != 0)
+        status = deadlines_follow_edit(a, after->serial, &after->rules);
+    if (!status && !has_same_lists(old, &after->rules)) {
         status = link_lists(a, old, after->serial, false);
         if (!status)
             status = link_lists(a, &after->rules, after->serial, true);
@@ -372,6 +375,8 @@ enum status forget_rules(struct apply *a, const struct job_spec *spec)
     enum status status = forget_strikes(a, spec->serial);
     if (!status && a->is_level_3)
         status = forget_health(a, spec->serial);
+    if (!status && spec->rules.deadline != 0)
+        status = deadlines_follow_edit(a, spec->serial, NULL);
     if (!status && a->is_level_3)
         status = usual_forget_job(a, spec->serial);
     if (!status && a->is_level_3)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "state/apply/pipelines/pipelines.h"
+#include "state/deadlines/apply_internal.h"
 #include "state/history.h"
 #include "state/trends/apply_internal.h"
 #include "state/unusual/apply_internal.h"
@@ -356,6 +357,8 @@ enum status apply_sweep(struct apply *a)
     if (!reader_done(&a->body))
         return apply_malformed(a);
     enum status status = sweep_executions(a, &sweep);
+    if (!status && a->is_level_3)
+        status = deadlines_sweep(a, &sweep.from, &a->result->sweep_next);
     if (!status)
         status = sweep_ranges(a, &sweep);
     return status ? status : sweep_rest(a);

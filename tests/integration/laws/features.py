@@ -102,6 +102,18 @@ def no_good_attempt_breaks_an_expectation(world, job, _):
             yield f"{run['id']} broke an expectation that its output meets"
 
 
+@feature("deadline", 0.15, "06:00", "20m")
+def a_deadline_is_met_only_by_a_success(world, job, _):
+    for run in world.fresh(job.key):
+        deadline = world.get(f"/executions/{run['id']}").get("deadline")
+        if deadline and deadline["state"] == "met" and not any(other["status"] == "success" for other in world.history(job.key)):
+            yield f"{run['id']} met it without a success"
+        if deadline and run["trigger"] == "backfill":
+            yield f"the backfill {run['id']} has one"
+        if not deadline and run["trigger"] == "schedule" and run["status"] == "success" and job.fields["deadline"] == "20m" and job.is_active:
+            yield f"{run['id']} has none"
+
+
 @feature("params", 0)
 def commands_get_the_parameter(world, job, params):
     for attempt in fresh_attempts(world, job):

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from harness import LocalServer
 
 CLOSING = {"recovered", "deleted", "resolve"}
+NOTES = {"approval", "unusual", "deadline_at_risk", "deadline_missed"}  # they open no alert
 
 
 @dataclass
@@ -62,5 +63,5 @@ class Inbox(LocalServer):
 
     def open_alerts(self, notifier):
         """The last notice of each alert that nothing has closed."""
-        last = {notice.alert: notice for notice in self.accepted if notice.notifier == notifier and notice.event != "approval"}  # it opens none
+        last = {notice.alert: notice for notice in self.accepted if notice.notifier == notifier and notice.event not in NOTES}
         return [notice for notice in last.values() if notice.event not in CLOSING]

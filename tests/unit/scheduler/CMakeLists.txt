@@ -19,6 +19,11 @@ chronos_unit_test(scheduler_pauses SOURCES test_pauses.c ../state/fixture.c USES
 target_compile_definitions(test_scheduler_pauses PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
 add_dependencies(test_scheduler_pauses storage_lmdb storage_sqlite)
 
+chronos_unit_test(scheduler_deadlines SOURCES test_deadlines.c ../state/pipelines/pipeline.c ../state/fixture.c
+  USES chronos_scheduler chronos_state_check)
+target_compile_definitions(test_scheduler_deadlines PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
+add_dependencies(test_scheduler_deadlines storage_lmdb storage_sqlite)
+
 add_library(chronos_scheduler_fleet STATIC EXCLUDE_FROM_ALL fleet.c host_cases.c report_cases.c copy_cases.c ../state/fixture.c)
 target_compile_definitions(chronos_scheduler_fleet PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
 target_compile_options(chronos_scheduler_fleet PRIVATE -O0 -g1 -Wno-cpp) # as the tests themselves

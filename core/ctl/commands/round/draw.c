@@ -99,6 +99,29 @@ static void append_times(struct canvas *c, const cJSON *round)
         buffer_appendf(&c->text, ", %" PRId64 " resume%s", resumes, resumes > 1 ? "s" : "");
 }
 
+static void append_time(struct canvas *c, const char *words, const cJSON *object, const char *name)
+{
+    char text[RELATIVE_TEXT_SIZE];
+    int64_t at_ms;
+    if (!member_time(object, name, &at_ms))
+        return;
+    show_relative(at_ms, c->how->now_ms, text);
+    buffer_appendf(&c->text, "%s %s (%s)", words, text_of(object, name), text);
+}
+
+static void draw_outlook(struct canvas *c, const cJSON *round)
+{
+    const cJSON *deadline = cJSON_GetObjectItemCaseSensitive(round, "deadline");
+    append_time(c, "expected to end", round, "expected_at");
+    if (c->text.size > 0)
+        put_rest(c, CELL_PLAIN, SIZE_MAX);
+    if (deadline == NULL)
+        return;
+    append_time(c, "deadline", deadline, "at");
+    buffer_appendf(&c->text, " of job \"%s\": %s", text_of(deadline, "job_name"), deadline_words(deadline));
+    put_rest(c, CELL_PLAIN, SIZE_MAX);
+}
+
 static void draw_heading(struct canvas *c, const cJSON *round)
 {
     const cJSON *params = cJSON_GetObjectItemCaseSensitive(round, "params");
@@ -112,6 +135,7 @@ static void draw_heading(struct canvas *c, const cJSON *round)
     buffer_appendf(&c->text, "%s%s%s", text_of(round, "trigger"), by != NULL ? " by " : "", by != NULL ? by : "");
     append_times(c, round);
     put_rest(c, CELL_PLAIN, SIZE_MAX);
+    draw_outlook(c, round);
     if (cJSON_GetArraySize(params) > 0) {
         buffer_append_string(&c->text, "parameters: ");
         step_values_append(params, &c->text);

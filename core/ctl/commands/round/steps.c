@@ -32,6 +32,14 @@ const char *step_name(const cJSON *step)
     return name != NULL ? name : "(hidden)";
 }
 
+const char *deadline_words(const cJSON *deadline)
+{
+    return member_is(deadline, "state", "missed")    ? "missed"
+           : member_is(deadline, "state", "at_risk") ? "at risk"
+           : member_is(deadline, "state", "met")     ? "met"
+                                                     : "on time";
+}
+
 void step_counts_append(const cJSON *counts, struct buffer *out)
 {
     const cJSON *count;
@@ -80,11 +88,14 @@ void step_details_append(const cJSON *step, struct buffer *out)
 {
     const cJSON *outputs = cJSON_GetObjectItemCaseSensitive(step, "outputs");
     const cJSON *conditions = cJSON_GetObjectItemCaseSensitive(step, "conditions");
+    const cJSON *deadline = cJSON_GetObjectItemCaseSensitive(step, "deadline");
     const char *cause = cause_of(step), *on = conditions != NULL ? cJSON_GetStringValue(conditions->child) : NULL;
     const int64_t attempts = member_int(step, "attempts", 0), others = member_int(step, "other_parents", 0);
     const char *earlier = member_string(step, "earlier_execution_id");
     const size_t begin = out->size;
     buffer_append_string(out, cause != NULL ? cause : "");
+    if (deadline != NULL)
+        buffer_appendf(out, "%sdeadline %s", out->size > begin ? "; " : "", deadline_words(deadline));
     if (step_is_deleted(step))
         buffer_appendf(out, "%sthe job is deleted", out->size > begin ? "; " : "");
     if (earlier != NULL)

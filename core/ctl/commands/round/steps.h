@@ -41,6 +41,7 @@ bool step_has_failed(const cJSON *step);
 bool step_awaits_approval(const cJSON *step);
 bool step_is_deleted(const cJSON *step);
 const char *step_name(const cJSON *step);
+const char *deadline_words(const cJSON *deadline); /* its state: "at risk" */
 /* Appends "4 success, 1 failed" for `counts` of a round. */
 void step_counts_append(const cJSON *counts, struct buffer *out);
 /* Appends what the status does not say: error, reason, attempts, outputs. Escapes nothing. */

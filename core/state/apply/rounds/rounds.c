@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/apply/pipelines/pipelines.h"
+#include "state/deadlines/apply_internal.h"
 
 /* --- the first runs of a round --- */
 
@@ -280,6 +281,8 @@ enum status round_admit(struct apply *a, const struct job_spec *spec, const stru
         status = run_fill_params(a, spec, has_step ? &step : NULL, run);
     if (!status && spec->rules.approval_role != 0)
         status = run_fill_askers(a, run);
+    if (!status && (spec->rules.deadline != 0 || (starts && run->trigger != TRIGGER_DEPENDENCY)))
+        status = deadlines_begin(a, spec, run, starts && run->trigger != TRIGGER_DEPENDENCY);
     if (status || !has_step || (status = note_run(a, &step, run)) || (status = save_step(a, &step)))
         return status;
     return starts && step.row.origin == (int64_t)step.serial ? round_list(a, &step.round) : STATUS_OK;

@@ -1,0 +1,218 @@
+/* Opens, closes and deletes the rows of deadlines. */
+#include "state/deadlines/apply_internal.h"
+
+#include "state/apply/pipelines/pipelines.h"
+#include "state/deadlines/outlook.h"
+
+/* --- rows --- */
+
+static enum status load(struct apply *a, enum link_kind kind, const struct deadline_key *key, struct deadline_row *ret)
+{
+    struct state_view view = apply_view(a);
+    return state_get_deadline(&view, kind, key, ret, a->err);
+}
+
+static enum status save(struct apply *a, enum link_kind kind, const struct deadline_key *key,
+                        const struct deadline_row *row)
+{
+    const struct link_key link = deadline_link(kind, key);
+    deadline_row_encode(row, apply_new_row(a));
+    return apply_put_row(a, STATE_LINKS, (struct bytes){link.bytes, link.size});
+}
+
+/* If it is there. */
+static enum status drop(struct apply *a, enum link_kind kind, const struct deadline_key *key)
+{
+    const struct link_key link = deadline_link(kind, key);
+    struct deadline_row row;
+    const enum status status = load(a, kind, key, &row);
+    return !status                      ? apply_delete(a, STATE_LINKS, (struct bytes){link.bytes, link.size})
+           : status == STATUS_NOT_FOUND ? STATUS_OK
+                                        : status;
+}
+
+static enum status publish(struct apply *a, const struct deadline_key *key, bool is_open)
+{
+    struct state_change *change = state_changes_add(a->changes, CHANGE_DEADLINE, key->serial);
+    if (change == NULL)
+        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
+    change->execution = key->round;
+    change->count = is_open;
+    return STATUS_OK;
+}
+
+/* --- new rounds --- */
+
+static enum status open_deadline(struct apply *a, const struct open_run *run, uint64_t serial, int64_t deadline)
+{
+    const struct deadline_key key = {*run_round(run), serial};
+    struct deadline_row row;
+    enum status status = deadline != 0 ? load(a, LINK_DEADLINE, &key, &row) : STATUS_OK;
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    row = (struct deadline_row){.due_ms = run->scheduled_ms, .at_ms = deadline > 0 ? run->scheduled_ms + deadline : 0};
+    status = save(a, LINK_DEADLINE, &key, &row);
+    return status ? status : publish(a, &key, true);
+}
+
+static bool has_serial(const uint64_t *serials, uint32_t count, uint64_t serial)
+{
+    while (count > 0 && serials[count - 1] != serial)
+        count--;
+    return count > 0;
+}
+
+/* Steps beyond the limit get their deadline with their run. */
+static enum status open_below(struct apply *a, const struct open_run *run)
+{
+    struct state_view view = apply_view(a);
+    uint64_t serials[DEADLINE_STEPS_MAX];
+    uint32_t count = 1, links = 0;
+    struct deadline_row any;
+    struct job_spec spec;
+    serials[0] = run->serial;
+    enum status status =
+        state_next_deadline(&view, LINK_DEADLINE_STEP, &(struct deadline_key){.serial = 0}, &any, a->err);
+    for (uint32_t i = 0; i < count && !status; i++) {
+        for (uint64_t child = 0; !status && count < DEADLINE_STEPS_MAX && links++ < 10 * DEADLINE_STEPS_MAX;) {
+            status = outlook_next_link(&view, LINK_CHILD, serials[i], &child, a->err);
+            if (status || has_serial(serials, count, child) || (status = glance_spec(a, child, &spec)))
+                continue;
+            serials[count++] = child;
+            status = open_deadline(a, run, child, spec.enabled ? spec.rules.deadline : 0);
+        }
+        status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* A run that repeats something has no deadline of its own: that of the first time stands. */
+enum status deadlines_begin(struct apply *a, const struct job_spec *spec, const struct open_run *run, bool has_steps)
+{
+    struct round_row round = {.trigger = run->trigger};
+    enum status status =
+        (run->extras.round_flags & STEP_HAS_ROW) != 0 ? need_round(a, run_round(run), &round) : STATUS_OK;
+    if (status || run_is_old(run) || run->trigger == TRIGGER_REPLAY || round.trigger == TRIGGER_REPLAY ||
+        round.restarts > 0)
+        return status;
+    status = open_deadline(a, run, run->serial, spec->rules.deadline);
+    return status || !has_steps ? status : open_below(a, run);
+}
+
+/* --- edits and retention --- */
+
+enum status deadlines_follow_edit(struct apply *a, uint64_t serial, const struct job_rules *rules)
+{
+    const struct deadline_key key = {.serial = serial};
+    const bool has_deadline = rules != NULL && rules->deadline != 0;
+    const enum status status = has_deadline && rules->depends_count > 0
+                                   ? save(a, LINK_DEADLINE_STEP, &key, &(struct deadline_row){.due_ms = 0})
+                                   : drop(a, LINK_DEADLINE_STEP, &key);
+    return status || has_deadline ? status : drop(a, LINK_DEADLINE_ALARM, &key);
+}
+
+/* NOT_FOUND: it has neither rows nor a run. */
+static enum status find_round(struct apply *a, const struct id *round)
+{
+    struct round_row row;
+    struct bytes ignored;
+    const enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*round), &ignored);
+    return status == STATUS_NOT_FOUND ? load_round(a, round, &row) : status;
+}
+
+/* The leader closes the open ones. */
+enum status deadlines_sweep(struct apply *a, const struct id *from, const struct id *to)
+{
+    struct state_view view = apply_view(a);
+    struct deadline_key key = {.round = *from};
+    struct deadline_row row;
+    struct bytes ignored;
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < 2 * SWEEP_EXAMINE_MAX && !status; i++) {
+        status = state_next_deadline(&view, LINK_DEADLINE, &key, &row, a->err);
+        if (status || (id_compare(to, from) > 0 && id_compare(&key.round, to) >= 0))
+            break;
+        if (row.state >= DEADLINE_MISSED && (status = find_round(a, &key.round)) == STATUS_NOT_FOUND &&
+            (status = apply_get(a, STATE_OPEN, KEY_BYTES(key.round), &ignored)) == STATUS_NOT_FOUND)
+            status = drop(a, LINK_DEADLINE, &key);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- DEADLINE --- */
+
+/* Rounds of a job that share their deadline share its events, too. */
+static enum status raise_alarm(struct apply *a, const struct deadline_note *note, struct deadline_row row,
+                               const struct deadline_row *alarm)
+{
+    const bool is_told = alarm->at_ms == row.at_ms && alarm->state >= row.state;
+    struct job_spec spec;
+    enum status status = glance_spec(a, note->key.serial, &spec);
+    if (status || spec.rules.deadline == 0 || is_told)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    row.round = note->key.round;
+    status = save(a, LINK_DEADLINE_ALARM, &note->key, &row);
+    if (status || a->state->work.notifier_count == 0)
+        return status;
+    return add_event(
+        a, &(struct event_row){.kind = row.state == DEADLINE_MISSED ? EVENT_DEADLINE_MISSED : EVENT_DEADLINE_AT_RISK,
+                               .serial = (int64_t)note->key.serial,
+                               .at_ms = a->wall_ms,
+                               .scheduled_ms = row.due_ms,
+                               .count = 1,
+                               .round = row.round,
+                               .executions = KEY_BYTES(row.round),
+                               .error = texts_one(note->why)});
+}
+
+static enum status follow_alarm(struct apply *a, const struct deadline_note *note, const struct deadline_row *row)
+{
+    struct deadline_row alarm = {.state = DEADLINE_ON_TIME};
+    const enum status status = load(a, LINK_DEADLINE_ALARM, &note->key, &alarm);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    if (note->state < DEADLINE_MET)
+        return raise_alarm(a, note, *row, &alarm);
+    const bool is_over =
+        id_compare(&alarm.round, &note->key.round) == 0 || (note->state == DEADLINE_MET && row->due_ms >= alarm.due_ms);
+    return is_over ? drop(a, LINK_DEADLINE_ALARM, &note->key) : STATUS_OK;
+}
+
+static enum status take_note_of(struct apply *a, const struct deadline_note *note)
+{
+    struct deadline_row row;
+    enum status status = load(a, LINK_DEADLINE, &note->key, &row);
+    if (status == STATUS_NOT_FOUND || (!status && row.state >= DEADLINE_MISSED)) {
+        apply_void_item(a, STATUS_STALE);
+        return STATUS_OK;
+    }
+    if (status)
+        return status;
+    const bool is_new = (int64_t)note->state > row.state;
+    row.state = is_new ? (int64_t)note->state : row.state;
+    row.at_ms = note->at_ms;
+    row.done_ms = note->done_ms;
+    status =
+        note->state == DEADLINE_VOID ? drop(a, LINK_DEADLINE, &note->key) : save(a, LINK_DEADLINE, &note->key, &row);
+    if (!status && row.state >= DEADLINE_MISSED)
+        status = publish(a, &note->key, false);
+    return status || !is_new ? status : follow_alarm(a, note, &row);
+}
+
+enum status apply_deadline(struct apply *a)
+{
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
+        struct deadline_note note = {.key.round = take_id(&a->body)};
+        note.key.serial = take_u64(&a->body);
+        note.state = (enum deadline_state)take_enum(&a->body, DEADLINE_VOID + 1);
+        note.at_ms = take_i64(&a->body);
+        note.done_ms = take_i64(&a->body);
+        take_string(&a->body, note.why, sizeof note.why);
+        a->body.failed |= note.at_ms < 0;
+        const enum status status = a->body.failed ? STATUS_OK : take_note_of(a, &note);
+        if (status)
+            return status;
+    }
+    return reader_done(&a->body) ? STATUS_OK : apply_malformed(a);
+}

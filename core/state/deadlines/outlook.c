@@ -1,0 +1,384 @@
+#include "state/deadlines/outlook.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/codec.h"
+#include "base/map.h"
+#include "state/rounds/read.h"
+#include "state/selection.h"
+#include "state/trends/trends.h"
+
+enum {
+    USUAL_RUNS = 7,
+    USUAL_READ_MAX = 32,  /* runs that the search for successes reads */
+    THOROUGH_STEPS = 200, /* further steps are expected to take as long as their last run */
+    WEEKDAY_FACTOR = 2,   /* a weekday has its own usual time if it differs so much from the days next to it */
+};
+
+static int64_t later(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+static enum status or_absent(enum status status)
+{
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- usual times; -1: unknown --- */
+
+static void insert_duration(struct bytes run, int64_t *sorted, uint32_t *count)
+{
+    const struct bytes text = document_member(run, "duration_ms");
+    if (text.size == 0)
+        return;
+    const int64_t ms = strtoll(text.data, NULL, 10); /* a comma follows */
+    uint32_t at = (*count)++;
+    for (; at > 0 && sorted[at - 1] > ms; at--)
+        sorted[at] = sorted[at - 1];
+    sorted[at] = ms;
+}
+
+/* The median of the newest successes, from the run `at` back. */
+static enum status recent_time(struct outlook_reader *r, struct id at, int64_t *ret_ms)
+{
+    int64_t sorted[USUAL_RUNS];
+    uint32_t count = 0;
+    enum status status = STATUS_OK;
+    for (int i = 0; i < USUAL_READ_MAX && count < USUAL_RUNS && !status && !id_is_zero(&at); i++, r->work++) {
+        struct execution_row ended;
+        struct open_run open;
+        status = state_get_execution(r->view, &at, &ended, r->err);
+        if (!status && ended.status == RUN_SUCCESS)
+            insert_duration(ended.json, sorted, &count);
+        if (!status)
+            at = ended.previous;
+        else if (status == STATUS_NOT_FOUND && !(status = state_get_open(r->view, &at, &open, r->err)))
+            at = open.previous;
+    }
+    *ret_ms = count > 0 ? sorted[(count - 1) / 2] / 2 + (sorted[count / 2] + 1) / 2 : -1;
+    return or_absent(status);
+}
+
+static int64_t time_of_day(struct outlook_reader *r, uint64_t serial, uint32_t day)
+{
+    struct trend_day row;
+    struct error ignored; /* the trends of the job report it */
+    r->work++;
+    return trends_get_day(r->view, serial, day, &row, &ignored) == STATUS_OK && row.duration_ms.count > 0
+               ? row.duration_ms.median
+               : -1;
+}
+
+/* The time of that day if it stands out from the days next to it. */
+static int64_t time_apart(struct outlook_reader *r, uint64_t serial, uint32_t day)
+{
+    const int64_t ms = time_of_day(r, serial, day);
+    const int64_t before = ms < 0 ? -1 : time_of_day(r, serial, day - 1);
+    const int64_t after = ms < 0 ? -1 : time_of_day(r, serial, day + 1);
+    const int64_t most = later(before, after), least = before < 0 || after < 0 ? most : before + after - most;
+    return most >= 0 && (ms / WEEKDAY_FACTOR > most || ms < least / WEEKDAY_FACTOR) ? ms : -1;
+}
+
+static enum status usual_time(struct outlook_reader *r, uint64_t serial, int64_t due_ms, bool is_thorough,
+                              int64_t *ret_ms)
+{
+    struct usual_time *known = &r->known[serial % OUTLOOK_KNOWN_JOBS];
+    const uint32_t day = trend_day_of(due_ms);
+    struct job_marks marks;
+    *ret_ms = known->ms;
+    if (known->serial == serial && known->day == day)
+        return STATUS_OK;
+    *ret_ms = is_thorough ? time_apart(r, serial, day - 7) : -1;
+    enum status status = STATUS_OK;
+    if (*ret_ms < 0 || time_apart(r, serial, day - 14) < 0) {
+        status = state_get_marks(r->view, serial, &marks, r->err);
+        *ret_ms = !status && marks.last_status == RUN_SUCCESS ? marks.duration_ms : -1;
+        if (!status && is_thorough)
+            status = recent_time(r, marks.newest, ret_ms);
+    }
+    *known = (struct usual_time){serial, day, *ret_ms};
+    return or_absent(status);
+}
+
+/* --- one run --- */
+
+/* Work that takes longer than usual can end at any time. */
+static void expect_end(const struct outlook_reader *r, int64_t start_ms, int64_t usual_ms, struct outlook *outlook)
+{
+    outlook->kind = OUTLOOK_OPEN;
+    outlook->is_guess |= usual_ms < 0;
+    outlook->end_ms = later(start_ms + later(usual_ms, 0), r->now_ms);
+}
+
+static enum status expect_run(struct outlook_reader *r, const struct open_run *run, bool is_thorough,
+                              struct outlook *ret)
+{
+    int64_t start_ms = r->now_ms, behind_ms = 0, usual_ms = -1;
+    enum status status = STATUS_OK;
+    if (run->phase == PHASE_RUNNING && run->started_ms != 0) {
+        start_ms = later(run->started_ms, run->attempt_started_ms);
+    } else if (run->phase == PHASE_BACKOFF && run->reason != REASON_PING) {
+        status = state_get_clock_behind(r->view, &behind_ms, r->err);
+        start_ms = later(start_ms, run->next_attempt_ms - behind_ms);
+    }
+    *ret = (struct outlook){.is_guess = run->phase == PHASE_APPROVAL || run->reason == REASON_PING};
+    if (!status)
+        status = usual_time(r, run->serial, run->scheduled_ms, is_thorough, &usual_ms);
+    expect_end(r, start_ms, usual_ms, ret);
+    return status;
+}
+
+enum status outlook_of_run(struct outlook_reader *r, const struct open_run *run, struct outlook *ret)
+{
+    return expect_run(r, run, true, ret);
+}
+
+/* --- links --- */
+
+struct link_seek {
+    struct link_key from;
+    uint64_t found;
+};
+
+static bool take_link(void *arg, struct bytes key, struct bytes row)
+{
+    struct link_seek *seek = arg;
+    struct link_row link;
+    struct error ignored; /* apply reports it */
+    const size_t front = seek->from.size - sizeof(uint64_t);
+    if (key.size != seek->from.size || memcmp(key.data, seek->from.bytes, front) != 0 ||
+        link_row_decode(row, &link, &ignored) != STATUS_OK)
+        return false;
+    if (link.on != LINK_ON_FAILED)
+        seek->found = load_be64((const uint8_t *)key.data + front);
+    return seek->found == 0;
+}
+
+enum status outlook_next_link(struct state_view *view, enum link_kind kind, uint64_t serial, uint64_t *other,
+                              struct error *err)
+{
+    struct link_seek seek = {link_between(kind, serial, *other + 1), 0};
+    const struct bytes from = {seek.from.bytes, seek.from.size};
+    const enum status status = state_walk_table(view, STATE_LINKS, from, false, take_link, &seek, err);
+    *other = seek.found;
+    return status || seek.found != 0 ? status : STATUS_NOT_FOUND;
+}
+
+/* --- the steps of a round --- */
+
+struct step_outlook {
+    uint64_t serial;
+    struct outlook outlook;
+    uint64_t followed; /* its result is still to arrive at the children with a higher serial */
+    bool is_stored;
+    bool is_uncertain; /* it waits for a join with parents in other rounds, and may run in one of those */
+    bool is_covered;
+    struct step_outlook *next_covered;
+};
+
+struct survey {
+    struct outlook_reader *r;
+    struct round round;
+    bool accepts_later;
+    struct map by_serial;
+    uint32_t count, links;
+    struct step_outlook steps[DEADLINE_STEPS_MAX];
+};
+
+static bool is_left_out(const struct step_end *end)
+{
+    return end->status == RUN_SKIPPED &&
+           (end->is_planned || end->reason == REASON_DISABLED || end->cause == REASON_PAUSED);
+}
+
+/* After an overlap, the run that was in the way does the work. */
+static enum status take_result(struct survey *s, const struct step_row *row, struct step_outlook *step)
+{
+    const bool is_overlap = row->end.status == RUN_SKIPPED && reason_is_overlap((enum reason)row->end.cause);
+    struct job_marks marks = {.success_ms = 0};
+    step->outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = row->completed_ms};
+    if (row->end.status == RUN_SUCCESS)
+        return STATUS_OK;
+    step->outlook.kind = OUTLOOK_NONE;
+    if (is_left_out(&row->end))
+        return STATUS_OK;
+    const enum status status =
+        s->accepts_later ? state_get_marks(s->r->view, step->serial, &marks, s->r->err) : STATUS_OK;
+    if (marks.last_status == RUN_SUCCESS && marks.success_ms > later(row->completed_ms, row->scheduled_ms) &&
+        (is_overlap || marks.last_run_ms >= row->scheduled_ms))
+        step->outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = marks.success_ms};
+    else if (is_overlap)
+        step->outlook = (struct outlook){.kind = OUTLOOK_OPEN, .end_ms = s->r->now_ms, .is_guess = true};
+    else
+        step->outlook = (struct outlook){.kind = OUTLOOK_BROKEN, .culprit = step->serial, .end = row->end};
+    return or_absent(status);
+}
+
+static enum status expect_step(struct survey *s, int64_t start_ms, struct step_outlook *step)
+{
+    int64_t usual_ms;
+    const enum status status =
+        usual_time(s->r, step->serial, s->round.row.scheduled_ms, s->count <= THOROUGH_STEPS, &usual_ms);
+    expect_end(s->r, start_ms, usual_ms, &step->outlook);
+    return status;
+}
+
+/* NOT_FOUND: the step has not begun. Not inlined, because its rows are large, and its caller is recursive. */
+__attribute__((noinline)) static enum status take_stored(struct survey *s, struct step_outlook *step)
+{
+    struct outlook_reader *r = s->r;
+    struct step_row row = s->round.single;
+    struct open_run run;
+    enum status status = !s->round.is_single ? state_get_step(r->view, &s->round.id, step->serial, &row, r->err)
+                         : step->serial == (uint64_t)s->round.row.first ? STATUS_OK
+                                                                        : STATUS_NOT_FOUND;
+    step->is_stored = !status;
+    if (status || (row.is_waiting && row.open == 0))
+        return status ? status : STATUS_NOT_FOUND;
+    step->followed = (row.flags & STEP_IS_ALONE) != 0 ? INT64_MAX : row.open > 0 ? 0 : (uint64_t)row.followed;
+    if (row.open == 0)
+        return take_result(s, &row, step);
+    status = state_get_open(r->view, &row.newest_run, &run, r->err);
+    if (status == STATUS_NOT_FOUND) /* its run is about to be created, or has ended on some nodes */
+        return expect_step(s, row.started_ms != 0 ? row.started_ms : r->now_ms, step);
+    if (!status && run.extras.no_dependents)
+        step->followed = INT64_MAX;
+    return status ? status : expect_run(r, &run, s->count <= THOROUGH_STEPS, &step->outlook);
+}
+
+/* What the parents of a step that has not begun say together. */
+struct parents {
+    bool is_coming, is_guess;
+    uint32_t count, certain;
+    int64_t first_ms, last_ms; /* of the expected ends */
+};
+
+__attribute__((noinline)) static enum status take_coming(struct survey *s, const struct parents *parents,
+                                                         struct step_outlook *step)
+{
+    struct job_spec spec;
+    const enum status status = state_get_spec(s->r->view, step->serial, &spec, s->r->err);
+    if (status || !spec.enabled || !(parents->is_coming || step->is_stored))
+        return or_absent(status);
+    const bool is_any = spec.rules.depends_any != 0;
+    step->is_uncertain = !step->is_stored && parents->certain < (is_any ? 1 : parents->count);
+    step->outlook.is_guess = parents->is_guess || spec.rules.approval_role != 0;
+    step->followed = 0;
+    return expect_step(s, is_any && parents->is_coming ? parents->first_ms : parents->last_ms, step);
+}
+
+static void add_parent(const struct survey *s, const struct step_outlook *parent, uint64_t child, struct parents *sum)
+{
+    const bool is_coming = parent->followed < child, is_open = parent->outlook.kind == OUTLOOK_OPEN;
+    const int64_t end_ms = is_open ? parent->outlook.end_ms : s->r->now_ms;
+    sum->count++;
+    sum->certain += (parent->is_stored || is_coming) && !parent->is_uncertain;
+    if (!is_coming)
+        return;
+    sum->first_ms = sum->is_coming && sum->first_ms < end_ms ? sum->first_ms : end_ms;
+    sum->last_ms = later(sum->last_ms, end_ms);
+    sum->is_guess |= is_open && parent->outlook.is_guess;
+    sum->is_coming = true;
+}
+
+/* TOO_MANY, without a message: the survey has reached its limit. */
+static enum status next_linked(struct survey *s, enum link_kind kind, uint64_t serial, uint64_t *other)
+{
+    s->r->work++;
+    return ++s->links > 10 * DEADLINE_STEPS_MAX ? STATUS_TOO_MANY
+                                                : outlook_next_link(s->r->view, kind, serial, other, s->r->err);
+}
+
+/* The recursion is at most DEADLINE_STEPS_MAX deep. TOO_MANY as above. */
+static enum status look_at(struct survey *s, uint64_t serial, struct step_outlook **ret)
+{
+    struct parents parents = {.last_ms = s->r->now_ms};
+    struct step_outlook *step = *ret = map_get(&s->by_serial, &serial, sizeof serial), *parent;
+    if (step != NULL || s->count == DEADLINE_STEPS_MAX)
+        return step != NULL ? STATUS_OK : STATUS_TOO_MANY;
+    step = *ret = &s->steps[s->count++];
+    *step = (struct step_outlook){.serial = serial, .followed = INT64_MAX};
+    if (map_put(&s->by_serial, &step->serial, sizeof serial, step, NULL) != STATUS_OK)
+        return error_set(s->r->err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = take_stored(s, step);
+    if (status != STATUS_NOT_FOUND || s->round.row.active == 0)
+        return or_absent(status);
+    for (uint64_t other = 0;
+         !(status = next_linked(s, LINK_PARENT, serial, &other)) && !(status = look_at(s, other, &parent));)
+        add_parent(s, parent, serial, &parents);
+    return status == STATUS_NOT_FOUND ? take_coming(s, &parents, step) : status;
+}
+
+/* A failure says more than the steps that it has blocked. */
+static void add_step(const struct outlook *step, struct outlook *sum)
+{
+    const int64_t end_ms = step->kind != OUTLOOK_NONE ? later(sum->end_ms, step->end_ms) : sum->end_ms;
+    const bool is_guess = sum->is_guess || step->is_guess;
+    if (step->kind > sum->kind || (step->kind == OUTLOOK_BROKEN && sum->end.reason == REASON_PARENT))
+        *sum = *step;
+    sum->end_ms = end_ms;
+    sum->is_guess = is_guess;
+}
+
+static enum status sum_steps(struct survey *s, uint64_t serial, struct outlook *ret)
+{
+    struct step_outlook *top, *last, *child;
+    enum status status = look_at(s, serial, &top);
+    if (status || top->outlook.kind == OUTLOOK_NONE)
+        return status;
+    for (struct step_outlook *step = last = top; step != NULL && !status; step = step->next_covered) {
+        add_step(&step->outlook, ret);
+        for (uint64_t other = 0;
+             !(status = next_linked(s, LINK_CHILD, step->serial, &other)) && !(status = look_at(s, other, &child));) {
+            if (child->is_covered || (!child->is_stored && child->outlook.kind == OUTLOOK_NONE) ||
+                (child->is_uncertain && !top->is_uncertain))
+                continue;
+            child->is_covered = true;
+            last = last->next_covered = child;
+        }
+        status = or_absent(status);
+    }
+    return status;
+}
+
+static struct outlook whole_round(const struct round_row *row, int64_t now_ms)
+{
+    if (row->active > 0)
+        return (struct outlook){.kind = OUTLOOK_OPEN, .end_ms = now_ms, .is_guess = true};
+    return (struct outlook){.kind = round_status(row) == RUN_SUCCESS ? OUTLOOK_DONE : OUTLOOK_BROKEN,
+                            .end_ms = row->completed_ms};
+}
+
+enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key *key, bool accepts_later,
+                             struct outlook *ret)
+{
+    struct survey *s = malloc(sizeof *s);
+    if (s == NULL)
+        return error_set(r->err, STATUS_NO_MEMORY, "out of memory");
+    memset(s, 0, offsetof(struct survey, steps));
+    s->r = r;
+    s->accepts_later = accepts_later;
+    map_init(&s->by_serial);
+    *ret = (struct outlook){.kind = OUTLOOK_NONE};
+    enum status status = state_find_round(r->view, &key->round, &s->round, r->err);
+    if (!status)
+        status = sum_steps(s, key->serial != 0 ? key->serial : (uint64_t)s->round.row.first, ret);
+    if (status == STATUS_TOO_MANY)
+        *ret = whole_round(&s->round.row, r->now_ms);
+    map_deinit(&s->by_serial);
+    free(s);
+    return status == STATUS_TOO_MANY ? STATUS_OK : or_absent(status);
+}
+
+enum deadline_state outlook_judge(const struct outlook *outlook, int64_t at_ms, bool has_passed)
+{
+    if (outlook->kind == OUTLOOK_NONE)
+        return DEADLINE_VOID;
+    if (outlook->kind == OUTLOOK_DONE)
+        return outlook->end_ms <= at_ms ? DEADLINE_MET : DEADLINE_MISSED;
+    if (has_passed)
+        return DEADLINE_MISSED;
+    return outlook->kind == OUTLOOK_BROKEN || outlook->end_ms > at_ms ? DEADLINE_AT_RISK : DEADLINE_ON_TIME;
+}

@@ -1,0 +1,51 @@
+/* When a run or the steps of a round are expected to end, by the usual times of their jobs. Any thread; the work is
+ * limited by DEADLINE_STEPS_MAX. Conventions: state/state.h. */
+#ifndef CHRONOS_STATE_DEADLINES_OUTLOOK_H
+#define CHRONOS_STATE_DEADLINES_OUTLOOK_H
+
+#include "state/deadlines/deadlines.h"
+
+enum { DEADLINE_STEPS_MAX = 1000, OUTLOOK_KNOWN_JOBS = 64 };
+
+/* Set the first three members, and zero the others. */
+struct outlook_reader {
+    struct state_view *view;
+    struct error *err;
+    int64_t now_ms;
+    uint32_t work; /* rows that it has read, roughly */
+    struct usual_time {
+        uint64_t serial;
+        uint32_t day;
+        int64_t ms;
+    } known[OUTLOOK_KNOWN_JOBS];
+};
+
+/* The most serious kind among the steps counts. */
+enum outlook_kind {
+    OUTLOOK_NONE,   /* the round does not get to the job, leaves it out by plan, or is deleted */
+    OUTLOOK_DONE,   /* all have succeeded */
+    OUTLOOK_OPEN,   /* steps run, or are going to */
+    OUTLOOK_BROKEN, /* a step has ended without a success */
+};
+struct outlook {
+    enum outlook_kind kind;
+    int64_t end_ms;      /* DONE: the last success. OPEN: the expected end */
+    bool is_guess;       /* OPEN: something is unknown, so `end_ms` is only the earliest end */
+    uint64_t culprit;    /* BROKEN: serial of such a step; 0: unknown */
+    struct step_end end; /* ... and how it ended */
+};
+
+/* Of one open run. */
+must_use enum status outlook_of_run(struct outlook_reader *r, const struct open_run *run, struct outlook *ret);
+/* Of the job and the steps below it in the round; serial 0: of the whole round. With `accepts_later`, a later success
+ * of a job makes up for its step. Beyond DEADLINE_STEPS_MAX steps, the round counts as a whole. */
+must_use enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key *key, bool accepts_later,
+                                      struct outlook *ret);
+/* The state of a deadline that has this outlook. `has_passed`: its time is over. */
+enum deadline_state outlook_judge(const struct outlook *outlook, int64_t at_ms, bool has_passed);
+
+/* Moves *other to the job's next parent or child that does not need a failure to run; start with 0. NOT_FOUND. */
+must_use enum status outlook_next_link(struct state_view *view, enum link_kind kind, uint64_t serial, uint64_t *other,
+                                       struct error *err);
+
+#endif

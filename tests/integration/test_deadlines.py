@@ -1,0 +1,202 @@
+# ctest: once
+"""Deadlines of jobs and pipelines. The clock moves as in test_rounds.py, and starts on Monday at 00:35."""
+import unittest
+from urllib.parse import urlsplit
+
+from fleet import Fleet
+from harness import Node, Receiver, TestCase, instant, wait_for
+from members import free_port
+from test_rounds import TUESDAY, StageCase, at
+
+from laws.clock import MINUTE_S, MONDAY
+from laws.stage import Refused
+
+RISK, MISSED = "deadline_at_risk", "deadline_missed"
+ONCE = {"retry_policy": {"max_attempts": 1}}
+
+
+class DeadlineCase(StageCase):
+    def setUp(self):
+        super().setUp()
+        self.api("PUT", "/notifiers/chat", self.inbox.notifier("chat", on=[RISK, MISSED]))
+
+    def deadline(self, run, state):
+        path = f"/executions/{run['id']}"
+        self.eventually(lambda: self.stage.get(path).get("deadline", {}).get("state"), state)
+        return self.stage.get(path).get("deadline")
+
+    def told(self, *events):
+        self.eventually(lambda: sorted(self.inbox.events("chat")), sorted(events))
+
+    def overview(self):
+        return [(one["job_name"], one["state"]) for one in self.stage.get("/attention")["deadlines"]]
+
+    def error(self, job, event):
+        return next(notice.details["error"] for notice in self.inbox.accepted if (notice.job, notice.event) == (job, event))
+
+    def usually(self, name, minutes):
+        """Pings give the job a history, because their runs take the time of the wall clock."""
+        path = urlsplit(self.api("POST", "/jobs", {"name": name, "schedule": "@yearly", "ping": {"grace": "1m"}, "timeout": "9h"})["ping_url"]).path
+        self.assertEqual(self.stage.node.post(path + "/start").status, 200)
+        self.stage.clock.move_to(self.stage.clock.now() + minutes * MINUTE_S)
+        self.stage.pass_marker()
+        self.assertEqual(self.stage.node.post(path).status, 200)
+
+    def edit(self, job, **fields):
+        return self.api("PATCH", f"/jobs/{job}", fields)
+
+
+class OneNode(DeadlineCase):
+    def test_a_pipeline_is_at_risk_then_late(self):
+        self.usually("load", 50)
+        self.usually("extract", 10)
+        self.edit("extract", command=self.commands.command("extract"), schedule="0 4 * * *", timezone="Europe/Berlin", deadline="6:00")
+        self.edit("load", command=self.commands.command("load"), schedule="@manually", depends_on=["extract"], deadline="3h")
+        self.job("cleanup", {"job": "load", "on": "failed"}, deadline="1m")
+        self.commands.hold("extract")
+        self.go_to(at(MONDAY, 3))
+        run = self.newest("extract")
+        deadline = self.deadline(run, "on_time")
+        self.assertEqual(instant(deadline["at"]), at(MONDAY, 5))
+        self.assertAlmostEqual(instant(deadline["expected_at"]), at(MONDAY, 4), delta=4 * MINUTE_S)
+        self.assertAlmostEqual(instant(self.newest("extract")["expected_at"]), at(MONDAY, 3, 10), delta=4 * MINUTE_S)
+        whole = self.stage.get(f"/rounds/{run['id']}")
+        self.assertEqual((whole["expected_at"], whole["deadline"]), (deadline["expected_at"], deadline))
+        self.assertEqual([step.get("deadline", {}).get("job_name") for step in whole["steps"]], ["extract", "load", None])
+
+        self.go_to(at(MONDAY, 4, 30))
+        self.told(("extract", RISK))
+        self.assertRegex(self.error("extract", RISK), r"^it is due by 06:00 Europe/Berlin, and is expected 2\dm later$")
+        self.assertEqual((self.overview(), self.stage.node.metric('chronos_deadlines{state="at_risk"}')), ([("extract", "at_risk")], 1))
+        self.assertIn('of job "extract": at risk', self.stage.ctl("round", "get", "extract").stdout)
+        self.assertRegex(self.stage.ctl("status").stdout, "extract.*(risk|may miss)")
+        self.go_to(at(MONDAY, 5, 20))
+        self.told(("extract", RISK), ("extract", MISSED), ("load", RISK))
+        self.assertEqual(self.overview(), [("extract", "missed"), ("load", "at_risk")])
+
+        self.release("extract")
+        self.assertGreater(instant(self.deadline(run, "missed")["completed_at"]), at(MONDAY, 5, 20))
+        self.deadline(self.newest("load"), "met")
+        self.assertEqual((self.overview(), self.health("extract")["state"]), ([("extract", "missed")], "ok"))
+        self.go_to(at(TUESDAY, 3))
+        self.deadline(self.newest("extract"), "met")
+        self.eventually(self.overview, [])
+        self.told(("extract", RISK), ("extract", MISSED), ("load", RISK))
+
+    def test_only_a_success_meets_it(self):
+        nightly = {"schedule": "0 2 * * *", "deadline": "06:00", **ONCE}
+        for name in ("fails", "fixed", "paused", "disabled", "extended"):
+            self.job(name, **nightly)
+            self.commands.set_fault(name)
+        self.job("parent", schedule="0 2 * * *", **ONCE)
+        self.job("blocked", "parent", deadline="06:00")
+        self.commands.set_fault("parent")
+        self.job("last", **{**nightly, "max_runs": 1})
+        self.commands.hold("last")
+        self.go_to(at(MONDAY, 2))
+        risks = [(name, RISK) for name in ("fails", "fixed", "paused", "disabled", "extended", "blocked")]
+        self.told(*risks)
+        self.assertEqual(self.error("fails", RISK), "it is due by 06:00 UTC, and fails failed")
+        failed = self.newest("fixed")
+        self.commands.set_fault("fixed", None)
+        self.trigger("fixed")
+        self.deadline(failed, "met")
+        self.api("POST", "/pauses", {"jobs": ["paused"]})
+        self.api("POST", "/jobs/disabled/disable")
+        self.edit("extended", deadline="12:00")
+        self.edit("fails", name="renamed")
+        self.go_to(at(MONDAY, 6, 1))
+        self.told(*risks, ("renamed", MISSED), ("blocked", MISSED), ("last", MISSED))
+        self.deadline(self.newest("paused"), None)
+        self.deadline(self.newest("disabled"), None)
+        self.assertEqual(instant(self.deadline(self.newest("extended"), "at_risk")["at"]), at(MONDAY, 12))
+        self.api("DELETE", "/jobs/renamed")
+        self.edit("blocked", deadline=None)
+        self.assertEqual(self.overview(), [("last", "missed"), ("extended", "at_risk")])
+
+        self.then("POST", "/jobs/fixed/backfill", {"from": "2034-12-30T00:00:00Z", "to": "2034-12-31T00:00:00Z"})
+        self.then("POST", f"/executions/{self.newest('fixed')['id']}/replay")
+        self.assertEqual([(run["trigger"], "deadline" in run) for run in self.stage.runs_of("fixed")],
+                         [("schedule", True), ("manual", True), ("backfill", False), ("replay", False)])
+
+    def test_joins_pings_and_the_field(self):
+        self.job("a", schedule="0 1 * * *")
+        self.job("b", schedule="0 2 * * *")
+        self.job("join", "a", "b")
+        self.job("report", "join", deadline="03:00")
+        self.edit("a", deadline="30m")
+        self.api("POST", "/jobs", {"name": "nas", "schedule": "0 2 * * *", "ping": {"grace": "5h"}, "deadline": "03:00"})
+        self.commands.hold("b")
+        self.go_to(at(MONDAY, 1))
+        self.deadline(self.newest("a"), "met")
+        self.go_to(at(MONDAY, 2))
+        self.go_to(at(MONDAY, 3, 1))
+        self.told(("report", MISSED), ("nas", MISSED))
+        for number in range(50):
+            self.api("POST", "/jobs", {"name": f"many-{number}", "schedule": "0 4 * * *", "ping": {"grace": "5h"}, "deadline": "1m"})
+        self.stage.clock.move_to(at(MONDAY, 4, 1))
+        self.eventually(lambda: self.stage.node.metric('chronos_deadlines{state="missed"}'), 52)
+        listed = [name for name, _ in self.overview()]
+        self.assertEqual((len(listed), sorted(listed[:2])), (50, ["nas", "report"]))
+
+        for given, stored in (("0:05", "00:05"), ("23:59", "23:59"), ("90m", "1h30m"), ("365d", "365d")):
+            self.assertEqual(self.edit("a", deadline=given)["deadline"], stored)
+        for given in ("24:00", "6:60", "6", "06:00:00", "006:00", "6am", "", "999ms", "366d", 360, ["06:00"]):
+            with self.subTest(given), self.assertRaisesRegex(Refused, "must be a time of day"):
+                self.edit("a", deadline=given)
+        file = self.stage.folder / "jobs.yaml"
+        file.write_text("name: plain\nschedule: '@manually'\ncommand: 'true'\ndeadline: 6:00\n")
+        for words, stored in ((("apply", "-f", file), "06:00"), (("update", "plain", "--deadline", "2h"), "2h"), (("update", "plain", "--deadline", ""), None)):
+            done = self.stage.ctl("job", *words)
+            self.assertEqual((done.returncode, self.stage.get("/jobs/plain").get("deadline")), (0, stored), done.stderr)
+
+    def test_a_restore_reports_no_old_deadline(self):
+        for name, deadline in (("old", "02:00"), ("new", "06:00")):
+            self.job(name, schedule="0 1 * * *", deadline=deadline)
+            self.commands.hold(name)
+        self.go_to(at(MONDAY, 1))
+        snapshot = self.stage.snapshot()
+        self.stage.kill_all()
+        self.stage.clock.move_to(at(MONDAY, 3))
+        self.stage.restore(snapshot)
+        self.deadline(self.newest("old"), None)
+        self.told(("new", RISK))
+
+
+class Failover(DeadlineCase):
+    size = 3
+
+    def test_each_event_comes_once(self):
+        self.job("fails", schedule="0 1 * * *", deadline="1h", **ONCE)
+        self.commands.set_fault("fails")
+        self.go_to(at(MONDAY, 1))
+        self.told(("fails", RISK))
+        wait_for(lambda: not self.stage.is_sending("chat"), "the end of the message")
+        self.stage.cluster.leader().kill9()
+        self.stage.start_all()
+        self.go_to(at(MONDAY, 2, 1))
+        self.told(("fails", RISK), ("fails", MISSED))
+
+
+class Hosts(TestCase):
+    def test_on_hosts_and_within_a_scope(self):
+        node = self.enterContext(Node(config=f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\n'))
+        fleet, hook = self.enterContext(Fleet(node)), self.enterContext(Receiver())
+        fleet.add("web-1", "web-2")
+        self.assertIn(MISSED, node.put("/api/v1/notifiers/ops", {"webhook": hook.url, "group_wait": "0s"}).json["on"])
+        for name, fields in (("one", {"all": False}), ("all", {}), ("alone", {"autonomous": True})):
+            fleet.job(name, deadline="1h", **fields)
+            self.assertEqual(node.execution(fleet.run(name)["id"])["deadline"]["state"], "met")
+        fleet.job("late", deadline="1s", tags={"team": "a"})
+        fleet.hold("late")
+        run = node.trigger("late")["id"]
+        wait_for(lambda: any(b"late missed its deadline" in body for *_, body in hook.received), "the message")
+        fleet.release("late")
+        self.assertEqual(node.ended(run)["deadline"]["state"], "missed")
+        for team, count in (("a", 1), ("b", 0)):
+            token = node.post("/api/v1/tokens", {"name": team, "role": "viewer", "tags": {"team": team}}).json["token"]
+            self.assertEqual(len(node.get("/api/v1/attention", headers={"Authorization": f"Bearer {token}"}).json["deadlines"]), count)
+
+
+if __name__ == "__main__":
+    unittest.main()
