@@ -37,7 +37,7 @@ WRONG = {
 }
 # The last text is the new row of docs/reference/abi-symbols.md.
 RIGHT = {
-    'an appended member': ('executor.h', '    uint64_t n_attributes;\n', '    uint64_t n_attributes;\n    uint64_t added;\n',
+    'an appended member': ('executor.h', r'(struct chronos_result \{.*?)\n\};', r'\1\n    uint64_t added;\n};',
                            '| `chronos_result` | NEXT | `added` |'),
     'an appended value': ('executor.h', 'CHRONOS_OUTCOME_LOST = 5', 'CHRONOS_OUTCOME_LOST = 5, CHRONOS_OUTCOME_ADDED = 6',
                           '| `chronos_outcome` | NEXT | `CHRONOS_OUTCOME_ADDED` |'),
