@@ -7,23 +7,17 @@ enum { STATUS_JOBS = 10 };
 
 static int show_values(struct invocation *invocation, struct overview *overview)
 {
+    static const char *const same[] = {"counts",       "attention",       "notifiers", "lost_hosts",
+                                       "paused_hosts", "paused_rollouts", "unusual",   "deadlines"};
     cJSON *all = cJSON_CreateObject();
     const char *leader = member_string(overview->cluster, "leader_id");
     (void)cJSON_AddItemToObject(all, "leader_id", leader != NULL ? cJSON_CreateString(leader) : cJSON_CreateNull());
     (void)cJSON_AddItemToObject(all, "nodes", cJSON_DetachItemFromObjectCaseSensitive(overview->cluster, "nodes"));
     (void)cJSON_AddNumberToObject(all, "starts_per_second", overview->starts_per_second);
     (void)cJSON_AddNumberToObject(all, "late", (double)overview->late);
-    (void)cJSON_AddItemToObject(all, "counts", cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "counts"));
-    (void)cJSON_AddItemToObject(all, "attention",
-                                cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "attention"));
-    (void)cJSON_AddItemToObject(all, "notifiers",
-                                cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "notifiers"));
-    (void)cJSON_AddItemToObject(all, "lost_hosts",
-                                cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "lost_hosts"));
-    (void)cJSON_AddItemToObject(all, "paused_hosts",
-                                cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "paused_hosts"));
-    (void)cJSON_AddItemToObject(all, "paused_rollouts",
-                                cJSON_DetachItemFromObjectCaseSensitive(overview->attention, "paused_rollouts"));
+    for (size_t i = 0; i < sizeof same / sizeof *same; i++)
+        (void)cJSON_AddItemToObject(all, same[i],
+                                    cJSON_DetachItemFromObjectCaseSensitive(overview->attention, same[i]));
     int code = invocation_show(invocation, all);
     cJSON_Delete(all);
     return code;

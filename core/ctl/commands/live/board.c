@@ -109,6 +109,23 @@ static void add_target(struct board *board, int line, const char *name)
     (void)snprintf(board->targets[board->count++].name, BOARD_NAME_SIZE, "%s", name);
 }
 
+/* Each line with this label stands for the next item of the overview's list; `key` names its run. */
+static void add_note_targets(struct board *board, const cJSON *items, const char *label, const char *key,
+                             const struct buffer *text)
+{
+    const cJSON *item = cJSON_GetArrayItem(items, 0);
+    int line = 0;
+    for (const char *at = text->data, *end; item != NULL && at != NULL && (end = strchr(at, '\n')) != NULL;
+         at = end + 1, line++) {
+        const char *name = member_string(item, "job_name");
+        if (strncmp(at, label, strlen(label)) != 0)
+            continue;
+        if (name != NULL && memmem(at, (size_t)(end - at), name, strlen(name)) != NULL) /* not "and more" */
+            add_target(board, line, member_string(item, key));
+        item = item->next;
+    }
+}
+
 /* The line of a job that needs attention begins with its name. It opens the run that shows the problem. */
 static void add_attention_targets(struct board *board, const cJSON *items, const struct buffer *text)
 {
@@ -126,7 +143,7 @@ static void add_attention_targets(struct board *board, const cJSON *items, const
     }
 }
 
-/* Shows at most `room` lines below the head. `more`: the last one may count the rest. */
+/* Shows at most `room` lines below the head. */
 static void append_section(struct board *board, struct invocation *invocation, const struct section *section,
                            const cJSON *rows, int room, struct buffer *text)
 {
@@ -179,6 +196,10 @@ static void append_tables(struct board *board, struct invocation *invocation, st
 
 void board_read(struct board *board, struct invocation *invocation, struct buffer *text)
 {
+    static const char *const notes[][3] = {/* in the order of their lines */
+                                           {"approvals", "Approval:", "execution"},
+                                           {"deadlines", "Deadline:", "round"},
+                                           {"unusual", "Unusual:", "execution_id"}};
     const int jobs = pager_height() / 6 + ROWS_LEAST;
     char message[OVERVIEW_MESSAGE_SIZE] = "";
     struct overview overview;
@@ -192,6 +213,9 @@ void board_read(struct board *board, struct invocation *invocation, struct buffe
     if (board->starts_per_second >= 0)
         overview.starts_per_second = board->starts_per_second;
     overview_append(invocation, &overview, text);
+    for (size_t i = 0; i < sizeof notes / sizeof *notes; i++)
+        add_note_targets(board, cJSON_GetObjectItemCaseSensitive(overview.attention, notes[i][0]), notes[i][1],
+                         notes[i][2], text);
     add_attention_targets(board, cJSON_GetObjectItemCaseSensitive(overview.attention, "attention"), text);
     overview_deinit(&overview);
     complain_into(text);
