@@ -475,8 +475,7 @@ const struct command command_notifier_get = {
 };
 
 static const struct flag flags_before_forms[] = {
-    {"on", 0, FLAG_LIST, "EVENT[,EVENT...]",
-     "failed, recovered, missed, running_too_long, silent, held, approval, deadline_at_risk, deadline_missed (defaults), blocked, unusual"},
+    {"on", 0, FLAG_LIST, "EVENT[,EVENT...]", "events to send (default: all but blocked and unusual)"},
     JOB_TAG_FLAG,
 };
 static const struct flag flags_after_forms[] = {
@@ -524,6 +523,9 @@ const struct command command_notifier_set = {
     .run = run_notifier_set,
     .summary = "Create a notifier, or change the given fields",
     .details =
+        "Events: failed, recovered, missed, running_too_long, silent, held, approval, deadline_at_risk, deadline_missed,\n"
+        "blocked and unusual.\n"
+        "\n"
         "Examples:\n"
         "  chronosctl notifier set ops --on failed,missed --slack https://hooks.slack.com/services/...\n"
         "  chronosctl notifier set mail --email ops@example.com --config '{\"host\": \"mail\", \"from\": \"cron@example.com\"}'\n"
