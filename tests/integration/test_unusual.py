@@ -84,6 +84,10 @@ class Unusual(CtlCase):
             self.assertEqual(fleet.run("all")["unusual"], f"web-2 {NOTE}")
             self.assertLess(self.node.delete("/api/v1/hosts/web-2").status, 300)
             self.assertNotIn("unusual", fleet.run("all"))
+            fleet.job("own", hosts="web-1", all=False, autonomous=True, schedule="* * * * * *", command=self.command("own"))
+            wait_for(lambda: len(self.node.executions("own", status="success")) >= RUNS_MIN, "the usual runs of an autonomous job")
+            (self.node.work / "own-web-1").touch()
+            self.assertEqual(wait_for(lambda: self.node.executions("own", unusual="true"), "its unusual run")[-1]["unusual"], NOTE)
 
 
 if __name__ == "__main__":
