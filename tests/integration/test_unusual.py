@@ -67,6 +67,7 @@ class Unusual(CtlCase):
         overview = self.node.get("/api/v1/attention").json
         self.assertEqual(([item["execution_id"] for item in overview["unusual"]], overview["attention"]), ([runs[1]["id"], runs[0]["id"]], []))
         self.assertRegex("".join(self.ctl("status", environment={"CHRONOS_TOKEN": ROOT_TOKEN})), f"Unusual:  dump, ended .*: {NOTE}")
+        self.assertEqual(json.loads("".join(self.ctl("status", "-o", "json", environment={"CHRONOS_TOKEN": ROOT_TOKEN})))["unusual"], overview["unusual"])
         token = self.node.post("/api/v1/tokens", {"name": "tom", "role": "viewer", "tags": {"team": "copy"}}).json["token"]
         for path, member in (("attention", "unusual"), ("executions?unusual=true", "executions")):
             answer = self.node.request("GET", f"/api/v1/{path}", headers={"Authorization": f"Bearer {token}"})
