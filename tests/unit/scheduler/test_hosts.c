@@ -2,6 +2,7 @@
 #include "host_cases.h"
 #include "state/hosts/match.h"
 #include "state/rows/health.h"
+#include "state/trends/trends.h"
 
 static void patterns_and_scopes(void **state)
 {
@@ -239,6 +240,18 @@ static void a_host_can_be_given_up_as_soon_as_it_is_shown_as_absent(void **state
     assert_ended(w->f, &run, RUN_SKIPPED, "host_absent");
 }
 
+static struct trend_day trends_of(struct world *w, uint64_t job, const struct id *run)
+{
+    struct state_view view;
+    struct execution_row row;
+    struct trend_day day;
+    OK(state_view_begin(w->f->state, &view, &failure));
+    OK(state_get_execution(&view, run, &row, &failure));
+    OK(trends_get_day(&view, job, trend_day_of(row.scheduled_ms), &day, &failure));
+    state_view_end(&view);
+    return day;
+}
+
 static void a_late_result_corrects_the_history(void **state)
 {
     struct world *w = *state;
@@ -253,6 +266,8 @@ static void a_late_result_corrects_the_history(void **state)
     end_on(w, 1, RUN_SUCCESS);
     assert_ended(w->f, &run, RUN_SUCCESS, "");
     assert_member(w, &run, "output", "out");
+    const struct trend_day day = trends_of(w, job, &run);
+    assert_true(day.runs == 1 && day.results[RUN_SUCCESS] == 1 && day.output_bytes.median == 3);
     assert_int_equal(troubles_of(w, job), 0);
     assert_int_equal(host_run_of(w, &next, 1).phase, HOST_ASSIGNED);
 }

@@ -114,6 +114,8 @@ static void a_day_outlives_its_runs(void **state)
     assert_values(day.duration_ms, 3, 100, 300, 2000);
     assert_values(day.late_ms, 4, 5, 8, 90);
     assert_values(day.output_bytes, 3, 1000, 3000, 20000);
+    assert_values(day.cpu_ms, 3, 200, 600, 4000);
+    assert_int_equal(day.peak_memory_bytes, 9000000);
 }
 
 static void a_run_counts_on_the_day_of_its_due_time(void **state)

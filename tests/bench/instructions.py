@@ -1,0 +1,115 @@
+"""Compares what a plain job costs in two release builds, in instructions (callgrind) and memory. The machine need not be idle.
+
+    python3 -B tests/bench/instructions.py OLD_BUILD [--jobs 100] [--seconds 20] [--many 20000]
+
+Prints one line of JSON for each figure, with the values of the old build and of CHRONOS_BUILD:
+
+    create   instructions of a node for one POST of a job
+    manual   for one trigger and its run, one after the other
+    due      for one run of --jobs jobs that are all due each second
+    memory   KiB of RssAnon + RssShmem with --many jobs that have had one run each
+
+The executor does nothing, so all of the cost is the node's. Both builds need the targets chronos, storage_lmdb and executor_noop.
+"""
+import argparse
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "integration"))
+os.environ.setdefault("CHRONOS_BUILD", str(HERE.parents[1] / "build"))
+os.environ.setdefault("CHRONOS_TEST_DEADLINE", "300")
+
+from harness import BUILD, Node, rfc3339, wait_for  # noqa: E402
+from processes import anonymous_kib  # noqa: E402
+
+TARGET = 1.03
+JOB = {"executor": "noop", "config": {}}
+
+
+class Plain(Node):
+    def __init__(self, build):
+        noop = build / "tests" / "abi" / "plugins" / "executor_noop.so"
+        config = f"plugins: {{load: [{{path: {noop}, isolation: in_process}}]}}\nexecutors: {{noop: {{}}}}\n"
+        config += "storage: {lmdb: {map_size: 1GiB}}\n"  # valgrind cannot map the default
+        # As a text, the program is not the harness's own, whose answers it would check.
+        super().__init__(config, program=str(build / "bin" / "chronos"))
+
+    def successes(self):
+        return self.metric('chronos_runs_total{status="success"}')
+
+    def sleep_until_idle(self, end_s):
+        """Only then it asks, because each request would count."""
+        time.sleep(max(0, end_s - time.time()))
+        return self.successes()
+
+
+class Counted(Plain):
+    def command(self):
+        return ["valgrind", "--tool=callgrind", "--fair-sched=yes", f"--callgrind-out-file={self.work}/counts.%p", *super().command()]
+
+    def instructions(self, keep=None):
+        """Since the last call. `keep`: a path for the profile."""
+        subprocess.run(["callgrind_control", "--dump", str(self.process.pid)], check=True, capture_output=True)
+        dump, = self.work.glob(f"counts.{self.process.pid}.*")
+        total = int(re.search(r"^totals: (\d+)", dump.read_text(), re.M)[1])
+        if keep:
+            shutil.copy(dump, keep)
+        dump.unlink()
+        return total
+
+
+def count_instructions(build, options, side):
+    def since_last(name):
+        return node.instructions(options.profiles and options.profiles / f"{name}.{side}")
+
+    with Counted(build) as node:
+        node.create(name="manual", schedule="@manually", concurrency="allow", **JOB)
+        node.ended(node.trigger("manual")["id"])
+        node.instructions()
+        for _ in range(options.jobs):
+            node.trigger("manual")
+            time.sleep(0.1)
+        figures = {"manual": since_last("manual") / options.jobs}
+        begin_s = int(time.time()) + 5 + options.jobs // 20
+        for number in range(options.jobs):
+            node.create(name=f"job-{number}", schedule="* * * * * *", start_at=rfc3339(begin_s), end_at=rfc3339(begin_s + options.seconds), **JOB)
+        figures["create"] = since_last("create") / options.jobs
+        assert time.time() < begin_s, "the jobs were due before all were created"
+        runs = node.sleep_until_idle(begin_s + options.seconds + 3) - options.jobs - 1
+        figures["due"] = since_last("due") / runs
+        return figures
+
+
+def measure_memory(build, options):
+    with Plain(build) as node, ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda number: node.create(name=f"job-{number}", schedule="0 0 1 1 *", **JOB), range(options.many)))
+        list(pool.map(lambda number: node.trigger(f"job-{number}"), range(options.many)))
+        wait_for(lambda: node.successes() == options.many, "all runs")
+        return anonymous_kib(node.process.pid)
+
+
+def main():
+    parser = argparse.ArgumentParser(description="Compares the instructions and the memory of two builds.")
+    parser.add_argument("old", type=Path, help="the build folder of the version to compare with")
+    parser.add_argument("--jobs", type=int, default=100)
+    parser.add_argument("--seconds", type=int, default=20)
+    parser.add_argument("--many", type=int, default=20000)
+    parser.add_argument("--profiles", type=Path, help="a folder that gets the files for callgrind_annotate")
+    options = parser.parse_args()
+    old, new = ({**count_instructions(build, options, side), "memory": measure_memory(build, options)}
+                for side, build in (("old", options.old.resolve()), ("new", BUILD)))
+    for name in ("create", "manual", "due", "memory"):
+        ratio = new[name] / old[name]
+        print(json.dumps({"name": name, "old": round(old[name]), "new": round(new[name]), "ratio": round(ratio, 4), "target": TARGET, "met": ratio <= TARGET}))
+
+
+if __name__ == "__main__":
+    main()
