@@ -244,6 +244,10 @@ static void write_idempotency_key(struct run_environment *env, const struct atte
     case TRIGGER_CATCHUP:
     case TRIGGER_BACKFILL:
         time_format(attempt->scheduled_ms, slot);
+        if (params_digest == 0 && !attempt->pinned) { /* snprintf would take 1 % of the instructions of a run */
+            (void)stpcpy(stpcpy(stpcpy(env->idempotency_key, env->job_id), ":"), slot);
+            return;
+        }
         if (params_digest != 0)
             (void)snprintf(digest, sizeof digest, ":%016" PRIx64, params_digest);
         (void)snprintf(env->idempotency_key, sizeof env->idempotency_key, "%s:%s%s%s%s", env->job_id, slot, digest,

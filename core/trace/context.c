@@ -1,7 +1,6 @@
 #include "trace/context.h"
 
-#include <inttypes.h>
-#include <stdio.h>
+#include <string.h>
 
 #include "base/codec.h"
 #include "base/encoding.h"
@@ -24,9 +23,14 @@ bool trace_is_sampled(const struct id *round, uint32_t rate)
 void trace_parent_write(const struct id *round, const struct id *execution, uint32_t attempt, bool is_sampled,
                         char out[TRACEPARENT_SIZE])
 {
-    const uint8_t *id = round->bytes;
-    (void)snprintf(out, TRACEPARENT_SIZE, "00-%016" PRIx64 "%016" PRIx64 "-%016" PRIx64 "-%02d", load_be64(id),
-                   load_be64(id + 8), trace_span_id(execution, TRACE_ATTEMPT, attempt), is_sampled);
+    enum { TRACE_AT = 3, SPAN_AT = TRACE_AT + 32 + 1, FLAGS_AT = SPAN_AT + 16 };
+    uint8_t span[8]; /* snprintf would take 2 % of the instructions of a run */
+    store_be64(span, trace_span_id(execution, TRACE_ATTEMPT, attempt));
+    memcpy(out, "00-", TRACE_AT);
+    hex_format(round->bytes, sizeof round->bytes, out + TRACE_AT);
+    out[SPAN_AT - 1] = '-';
+    hex_format(span, sizeof span, out + SPAN_AT);
+    memcpy(out + FLAGS_AT, is_sampled ? "-01" : "-00", TRACEPARENT_SIZE - FLAGS_AT);
 }
 
 /* -1: not a digit. Capital letters are not allowed. */
