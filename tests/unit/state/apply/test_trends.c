@@ -62,19 +62,19 @@ static struct trend_day day_of(const struct world *w, uint64_t serial, uint32_t 
     return day;
 }
 
-static bool count_trend(void *arg, struct bytes key, struct bytes row)
+static bool count_day(void *arg, struct bytes key, struct bytes row)
 {
     (void)row;
-    *(int *)arg += is_trend_key(key);
+    *(uint32_t *)arg += is_trend_key(key);
     return true;
 }
 
-static int trend_rows(const struct world *w)
+static uint32_t count_days(const struct world *w)
 {
     struct state_view view;
-    int count = 0;
+    uint32_t count = 0;
     OK(state_view_begin(w->f->state, &view, &failure));
-    OK(state_walk_table(&view, STATE_TRENDS, (struct bytes){NULL, 0}, false, count_trend, &count, &failure));
+    OK(state_walk_table(&view, STATE_TRENDS, (struct bytes){NULL, 0}, false, count_day, &count, &failure));
     state_view_end(&view);
     return count;
 }
@@ -144,7 +144,7 @@ static void level_2_has_no_trends(void **state)
     assert_int_equal(fire(w.f, w.serial, TRIGGER_SCHEDULE, &w.node, &execution).status, STATUS_OK);
     assert_int_equal(finish(w.f, &execution, RUN_SUCCESS).status, STATUS_OK);
     assert_int_equal(put_job(w.f, &w.spec, &w.job, 1, false, NULL).status, STATUS_OK);
-    assert_int_equal(trend_rows(&w), 0);
+    assert_int_equal(count_days(&w), 0);
 }
 
 static void a_day_marks_its_first_edits_and_the_newest(void **state)
@@ -168,7 +168,7 @@ static void the_oldest_days_go_by_age_and_by_size(void **state)
     (void)sweep(&w, UINT64_MAX);
     assert_true(day_of(&w, w.serial, first).runs == 0 && day_of(&w, w.serial, first + 1).runs == 1);
     (void)sweep(&w, 50);
-    assert_int_equal(trend_rows(&w), 1);
+    assert_int_equal(count_days(&w), 1);
     assert_int_equal(day_of(&w, w.serial, first + 3).runs, 1);
 }
 
@@ -190,11 +190,11 @@ static void days_go_with_their_job_in_steps(void **state)
     assert_int_equal(trigger(w.f, &w.job, false, &w.node, &open).status, STATUS_OK);
     assert_int_equal(delete_job(w.f, &w.job, false, NULL).status, STATUS_OK);
     assert_int_equal(finish(w.f, &open, RUN_SUCCESS).status, STATUS_OK);
-    assert_int_equal(trend_rows(&w), 4);
+    assert_int_equal(count_days(&w), 4);
     for (uint32_t i = 0; i < ARRAY_COUNT(jobs); i++)
         assert_int_equal(delete_job(w.f, &jobs[i], false, NULL).status, STATUS_OK);
     assert_int_equal(sweep(&w, UINT64_MAX), 2);
-    assert_int_equal(trend_rows(&w), 1);
+    assert_int_equal(count_days(&w), 1);
     assert_int_equal(day_of(&w, stays, first).runs, 1);
 }
 

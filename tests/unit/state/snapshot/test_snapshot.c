@@ -693,7 +693,7 @@ static void foreign_rows_are_named(void **state)
         {STATE_JOBS, ARRAY_BYTES(serial_1), TEXT("\1"),
          "table jobs, key 0000000000000001: the key has 8 bytes instead of 16"},
         {STATE_NAMES, TEXT("name"), TEXT("\1"), "table names, key 6e616d65"},
-        {STATE_NODES, TEXT("name"), TEXT("\2"), "newer version"},
+        {STATE_NODES, TEXT("name"), TEXT("\3"), "newer version"},
         {STATE_RANGES, TEXT("name"), TEXT("\1"), "a key of ranges"},
         {STATE_META, TEXT("what"), TEXT("\1"), "knows no such row"},
         {STATE_META, TEXT("removed/"), ARRAY_BYTES(serial_1), "the key holds no name of a node"},
