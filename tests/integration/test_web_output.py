@@ -56,6 +56,8 @@ class Output(PageCase):
         self.shows_line(1000)
         page.script("document.querySelector('.output').scrollTop -= 2000")
         page.sees("Follow again")
+        page.script("document.querySelector('.output').scrollTop -= 8000")
+        page.sees("Line [45]\\d\\d of 1,000")
         line = page.script(f"{SEEN} return seen[3]")
         go.touch()
         page.sees("of 2,000")

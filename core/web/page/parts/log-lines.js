@@ -64,23 +64,25 @@ function Position({count, line, marks, log, onPlace}) {
  */
 export function LogLines({log, marks, hasTimes, pattern, chosen, place, href, onPlace, onChoose, box, children}) {
   const {count} = log;
-  const {first, last} = useMemo(() => log.around(place.line), [log, log.size, place.line]);
+  const done = useRef({place: null, here: null, layout: "", scrollTop: 0});
+  const target = done.current.place === place && place.line !== Infinity ? done.current.here : place; // the reader may have scrolled since
+  const {first, last} = useMemo(() => log.around(target.line), [log, log.size, place]);
   const end = last === count ? log.size : 0; // only the last line can grow
   const rows = useMemo(() => log.rows(first, last, pattern), [log, first, last, end, pattern]);
   const beside = useMemo(() => stamps(rows, marks), [rows, marks, zone()]);
   const [seen, setSeen] = useState(1);
-  const done = useRef({place: null, first, scrollTop: 0});
   useLayoutEffect(() => {
-    const isThere = place.line <= last || place.line === Infinity;
-    if (isThere && (done.current.place !== place || done.current.first !== first || place.line === Infinity)) scrollToPlace(box.current, place);
-    done.current = {place: isThere ? place : null, first, scrollTop: box.current.scrollTop};
-    setSeen(topRow(box.current).line);
+    const isThere = target.line <= last || target.line === Infinity;
+    const layout = `${first} ${hasTimes}`;
+    if (isThere && (target === place || done.current.layout !== layout)) scrollToPlace(box.current, target);
+    done.current = {place: isThere ? place : null, here: topRow(box.current), layout, scrollTop: box.current.scrollTop};
+    setSeen(done.current.here.line);
   }, [place, rows, hasTimes]);
   const onScroll = ({currentTarget: {scrollTop, scrollHeight, clientHeight}}) => {
     if (scrollTop === done.current.scrollTop) return; // not the reader
-    done.current.scrollTop = scrollTop;
     const below = scrollHeight - scrollTop - clientHeight;
     const here = topRow(box.current);
+    Object.assign(done.current, {here, scrollTop});
     setSeen(here.line);
     if (last === count && below < 30) onPlace({line: Infinity});
     else if (place.line === Infinity || (scrollTop < EDGE && first > 1) || (below < EDGE && last < count)) onPlace(here);
