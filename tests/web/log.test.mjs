@@ -80,5 +80,5 @@ test("axes have round values", () => {
   assert.equal(labels(50 * 60000, "ms", 5), "0,10 min,20 min,30 min,40 min,50 min");
   assert.equal(labels(41000, "bytes", 3), "0,20 kB,40 kB,60 kB");
   assert.equal(labels(0, "count", 3), "0,1");
-  assert.deepEqual([ceiling(10, 25), ceiling(10, 500), ceiling(0, 7)], [25, 30, 7]);
+  assert.deepEqual([ceiling(10, 25), ceiling(10, 500), ceiling(0, 7)], [25, 15, 7]);
 });

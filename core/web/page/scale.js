@@ -20,4 +20,4 @@ export function ticks(most, kind, steps) {
 }
 
 /** The top of a chart: the highest value, unless that would flatten the usual ones. A chart marks what it cuts off. */
-export const ceiling = (usual, highest) => (usual > 0 ? Math.max(usual, Math.min(highest, usual * 3)) : highest);
+export const ceiling = (usual, highest) => (usual > 0 && highest > usual * 3 ? usual * 1.5 : Math.max(usual, highest));

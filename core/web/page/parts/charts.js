@@ -199,7 +199,7 @@ export const Diamond = ({x, y}) => h("path", {className: "unusual", d: `M${x} ${
 
 const BASE = 84; // the line of 0 in the chart of durations
 const HIGHEST = 12;
-const took = (run) => run.duration_ms ?? (run.started_at ? clockNow() - Date.parse(run.started_at) : 0);
+const took = (run) => run.duration_ms ?? (run.status === "running" && run.started_at ? clockNow() - Date.parse(run.started_at) : 0);
 
 function RunBar({run, middle, width, y}) {
   const which = kind(run);
@@ -239,7 +239,7 @@ function RunBars({runs, typical, width}) {
 }
 
 /** The runs of one job with their durations. Each is a link; trouble has a mark below the line. `runs`: the newest first. */
-export function Durations({runs, typical, job = runs[0]?.job_name}) {
+export function Durations({runs, typical}) {
   const [ref, width] = useWidth();
   const shown = runs.slice(0, Math.max(0, Math.min(40, Math.floor((width - GUTTER) / STEP)))).reverse();
   return h("div", {className: "durations", ref},
@@ -247,7 +247,6 @@ export function Durations({runs, typical, job = runs[0]?.job_name}) {
       h("p", {className: "quiet"},
         `How long the last ${count(shown.length, "run")} took. `,
         typical > 0 && `The dotted line is the usual time, ${about(typical)}. `,
-        h("a", {href: `#/jobs/${job}/trends`}, "See the trends"),
       ),
     shown.length > 0 && h(RunBars, {runs: shown, typical, width}),
   );

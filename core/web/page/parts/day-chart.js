@@ -8,7 +8,7 @@ const TOP = 22;
 const LABEL = 76; // CSS pixels between the labels of days
 
 const format = new Intl.DateTimeFormat("en-GB", {timeZone: "UTC", day: "numeric", month: "short"});
-export const dayName = (t) => format.format(t);
+export const dayName = (t) => format.format(t).replace(" ", "\u00a0");
 
 /** Labels at whole weeks or months, counted back from the last day. */
 function DayAxis({days, x, step, base}) {
@@ -63,14 +63,14 @@ function Stacks({days, x, y, step}) {
   });
 }
 
-function top(days, {value, high = value}) {
+function top(days, {value, high = value, isWhole = false}) {
   const all = (of) => days.flatMap(({row}) => (row && of(row)) ?? []);
-  return ceiling(Math.max(...all(value)), Math.max(...all(high)));
+  return ceiling(isWhole ? 0 : Math.max(...all(value)), Math.max(...all(high)));
 }
 
 /**
  * `days`: each day with its time `t`, and its `row` if it had runs. `series` has the `unit` and the functions that give the values of a row.
- * `chosen`: the index of a day.
+ * With `isWhole` there, no value is cut off. `chosen`: the index of a day.
  */
 export function DayChart({title, caption, days, edits, series, height, chosen, onChoose}) {
   const [ref, width] = useWidth();

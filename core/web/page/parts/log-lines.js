@@ -22,15 +22,13 @@ const Row = memo(
   (a, b) => a.row.size === b.row.size && ["pattern", "time", "stream", "isChosen"].every((name) => a[name] === b[name]),
 );
 
-/** For each row its stream, and its time if that is not the time of the row before. */
+/** For each row its time and its stream. */
 function stamps(rows, marks) {
-  let [before, shown] = [null, ""];
+  let [before, time] = [null, ""];
   return rows.map((row) => {
     const mark = markAt(marks, row.offset);
-    const time = mark === before ? shown : mark?.at ? clockSeconds(Date.parse(mark.at)) : "";
-    const isNew = time !== shown;
-    [before, shown] = [mark, time];
-    return {time: isNew ? time : "", stream: mark?.stream};
+    if (mark !== before) [before, time] = [mark, mark?.at ? clockSeconds(Date.parse(mark.at)) : ""];
+    return {time, stream: mark?.stream};
   });
 }
 

@@ -11,8 +11,9 @@ const RESULTS = [["", "any"], ["failed,timeout,lost", "went wrong"], ["failed", 
 
 export const useJobs = () => useApi(`jobs?fields=name,tags&limit=${OFFERED}`, {topics: [], everyMs: 600000}).data?.jobs || [];
 
-/** The parameters of the API for a filter. A time that cannot be read is left out, and its field says so. @returns {Record<string, string>} */
-export function toParameters({tag, since, ...filter}, now) {
+/** The parameters of the API for a filter. A time that cannot be read is left out, and its field says so. */
+export function toParameters(all, now) {
+  const {tag, since, ...filter} = all;
   const [, key, value] = /^([^=]+)=(.*)$/.exec(tag) || [];
   const from = since && readTime(since, now);
   return {...filter, ...(key && {[`tag.${key}`]: value}), since: from ? new Date(from).toISOString() : ""};

@@ -418,7 +418,7 @@ export function Job({name, query, now}) {
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, now})),
     h(Join, {join: job.join, now}),
     h(Backfills, {name, now}),
-    runs.length > 2 && (!job.ping || runs.some((run) => run.duration_ms)) && h(Durations, {runs, typical: job.typical_ms, job: name}),
+    runs.length > 2 && (!job.ping || runs.some((run) => run.duration_ms)) && h(Durations, {runs, typical: job.typical_ms}),
     h("div", {className: "sides"},
       h("div", null,
         job.ping ? h(Pings, {job}) : h(Work, {job}),

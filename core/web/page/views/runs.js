@@ -32,7 +32,7 @@ function ToSearch({filter: {job, tag, status, since}}) {
     location.hash = `#/search?${new URLSearchParams(Object.entries({q: event.target.q.value, job, tag, status, since}).filter(([, value]) => value))}`;
   };
   return h("form", {className: "finder", role: "search", onSubmit: submit},
-    h("input", {name: "q", type: "search", "aria-label": "Text in the output", placeholder: "Which run printed ...?", spellCheck: false}),
+    h("input", {name: "q", type: "search", "aria-label": "Text in the output", placeholder: "Text in output", spellCheck: false}),
     h(Button, {type: "submit"}, "Search"),
   );
 }

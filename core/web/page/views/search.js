@@ -97,7 +97,8 @@ export function Search({query, now}) {
   const [text, setText] = useState(filter.q);
   const [asked, setAsked] = useState(now); // times such as "1 hour ago" count from here
   const jobs = useJobs();
-  const {case: hasCase, ...parameters} = toParameters(filter, asked);
+  const {case: hasCase, ...others} = filter;
+  const parameters = toParameters(others, asked);
   const all = Object.entries({...parameters, ignore_case: hasCase ? "" : "true", limit: LIMIT, per_output: PER_OUTPUT}).filter(([, value]) => value);
   const wanted = filter.q && `${asked} search?${new URLSearchParams(all)}`;
   const [turn, path] = useRested(wanted, 300).split(" ");

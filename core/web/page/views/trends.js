@@ -13,7 +13,7 @@ const CHARTS = [
   ["Duration", "The median of the successes, and from the shortest to the longest. A diamond is a day with an unusual run.",
     {unit: "ms", value: (row) => row.duration_ms?.median, low: (row) => row.duration_ms.min, high: (row) => row.duration_ms?.max, hasNotes: true}],
   ["Results", "Runs that went wrong are red, skipped and cancelled ones grey.", {unit: "count", value: (row) => row.runs}],
-  ["Lateness", "From the due time to the start: the median, and up to the latest.", {unit: "ms", value: (row) => row.late_ms?.median, high: (row) => row.late_ms?.max}],
+  ["Lateness", "From the due time to the start: the median, and up to the latest.", {unit: "ms", value: (row) => row.late_ms?.median, high: (row) => row.late_ms?.max, isWhole: true}],
   ["Output", "The median of what the successes printed.", {unit: "bytes", value: (row) => row.output_bytes?.median}],
   ["Processor time", "The median of the successes.", {unit: "ms", value: (row) => row.cpu_ms?.median}],
   ["Peak memory", "The most that a run used.", {unit: "bytes", value: (row) => row.peak_memory_bytes?.max}],
