@@ -31,6 +31,7 @@ from harness import BUILD, Node, rfc3339, wait_for  # noqa: E402
 from processes import anonymous_kib  # noqa: E402
 
 TARGET = 1.03
+WARM_UP = 10  # runs; the first ones initialise libraries
 JOB = {"executor": "noop", "config": {}}
 
 
@@ -72,7 +73,8 @@ def count_instructions(build, options, side):
 
     with Counted(build) as node:
         node.create(name="manual", schedule="@manually", concurrency="allow", **JOB)
-        node.ended(node.trigger("manual")["id"])
+        for _ in range(WARM_UP):
+            node.ended(node.trigger("manual")["id"])
         node.instructions()
         for _ in range(options.jobs):
             node.trigger("manual")
@@ -83,7 +85,7 @@ def count_instructions(build, options, side):
             node.create(name=f"job-{number}", schedule="* * * * * *", start_at=rfc3339(begin_s), end_at=rfc3339(begin_s + options.seconds), **JOB)
         figures["create"] = since_last("create") / options.jobs
         assert time.time() < begin_s, "the jobs were due before all were created"
-        runs = node.sleep_until_idle(begin_s + options.seconds + 3) - options.jobs - 1
+        runs = node.sleep_until_idle(begin_s + options.seconds + 3) - options.jobs - WARM_UP
         figures["due"] = since_last("due") / runs
         return figures
 

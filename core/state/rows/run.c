@@ -204,7 +204,10 @@ enum status open_run_decode(const struct id *key, struct bytes row, struct open_
     enum status status = row_open_tagged(&r, "open", &fields, err);
     if (status)
         return status;
-    struct open_run run = {.execution = *key};
+    struct open_run run; /* most of it is unused history, which is neither cleared nor copied here */
+    memset(&run, 0, offsetof(struct open_run, history));
+    run.execution = *key;
+    run.extras = (struct run_extras){.on_hosts = 0};
     run.previous = take_id(&r);
     run.serial = take_u64(&r);
     run.job = take_id(&r);
@@ -228,6 +231,7 @@ enum status open_run_decode(const struct id *key, struct bytes row, struct open_
     run.session = take_u64(&r);
     run.overrides = take_blob(&r);
     run.history_count = take_enum(&r, ATTEMPTS_KEPT + 1);
+    memset(run.history, 0, run.history_count * sizeof *run.history);
     for (uint32_t i = 0; i < run.history_count; i++)
         take_attempt(&r, &run.history[i]);
     take_run_extras(&fields, &run.extras);
@@ -236,7 +240,9 @@ enum status open_run_decode(const struct id *key, struct bytes row, struct open_
     status = row_close(&r, "open", err);
     if (status)
         return status;
-    *ret = run;
+    *ret = (struct open_run){.history_count = 0};
+    memcpy(ret, &run, offsetof(struct open_run, history) + run.history_count * sizeof *run.history);
+    ret->extras = run.extras;
     return STATUS_OK;
 }
 
