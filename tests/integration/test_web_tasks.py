@@ -20,7 +20,7 @@ class Tasks(PageCase):
             for name in "ab":
                 node.ended(node.trigger(name)["id"])
             page = self.show(node, "jobs")
-            page.sees(r"(?s)only when triggered.*at 00:00 on .*after c")
+            page.sees(r"(?s)only when triggered.*at 00:00, on day 1 .*every 1h.*after c")
             page.press("Health")
             self.lists(*"bacd")
             page.press("Last 20 runs")
@@ -83,6 +83,18 @@ class Tasks(PageCase):
             page.sees(r"(?s)1 deadline was missed.*load\s+missed the deadline of")
             page.press("load")
             page.sees("Running for .* Missed the deadline of")
+
+    def test_an_unusual_run(self):
+        with Node() as node:
+            empty = node.work / "empty"
+            node.create(name="dump", schedule="@manually", command=f"[ -e {empty} ] || seq 8000")
+            for _ in range(15):
+                node.ended(node.trigger("dump")["id"])
+            empty.touch()
+            node.ended(node.trigger("dump")["id"])
+            page = self.show(node)
+            page.sees(r"(?s)No job needs attention\s+A run of dump was unusual.*Unusual runs.*dump\s+printed nothing, usually 39 kB")
+            self.show(node, "jobs/dump").sees(r"(?s)printed nothing, usually 39 kB.*15 runs succeeded")
 
     def test_a_notifier_from_the_editor(self):
         with Node() as node, Receiver(lambda path, nth: (403 if nth == 1 else 200, {}, b"")) as chat:
