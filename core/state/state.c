@@ -308,14 +308,22 @@ static enum status put_applied(const struct state *state, struct store_txn *txn,
     return put_meta(state, txn, meta_applied, row, sizeof row, err);
 }
 
+/* 0 has no row, so that the state does not depend on how entries were cut into batches. */
+static enum status put_trends_bytes(const struct state *state, struct store_txn *txn, uint64_t bytes, struct error *err)
+{
+    const char *name = meta_rows[META_TRENDS_BYTES].name;
+    uint8_t row[8];
+    store_le64(row, bytes);
+    return bytes > 0 ? put_meta(state, txn, name, row, sizeof row, err)
+                     : store_delete(txn, state->tables[STATE_META], text_key(name), err);
+}
+
 enum status state_write_meta(const struct state *state, struct store_txn *txn, const struct state_meta *meta,
                              struct error *err)
 {
-    uint8_t row[8];
     enum status status = put_applied(state, txn, meta, err);
-    store_le64(row, meta->trends_bytes);
     if (!status && meta->trends_bytes != state->meta.trends_bytes)
-        status = put_meta(state, txn, meta_rows[META_TRENDS_BYTES].name, row, sizeof row, err);
+        status = put_trends_bytes(state, txn, meta->trends_bytes, err);
     return status ? status : put_counters(state, txn, meta, false, err);
 }
 

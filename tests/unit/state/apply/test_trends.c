@@ -198,6 +198,17 @@ static void days_go_with_their_job_in_steps(void **state)
     assert_int_equal(day_of(&w, stays, first).runs, 1);
 }
 
+/* One batch with the run and the deletion never writes the counter. */
+static void the_last_day_takes_the_counter_along(void **state)
+{
+    struct world w = begin(state);
+    const uint32_t before = count_rows(w.f, STATE_META);
+    run(&w, 0, 100, RUN_SUCCESS);
+    assert_int_equal(count_rows(w.f, STATE_META), before + 1);
+    assert_int_equal(delete_job(w.f, &w.job, false, NULL).status, STATUS_OK);
+    assert_int_equal(count_rows(w.f, STATE_META), before);
+}
+
 /* --- without a store --- */
 
 static uint64_t draw(uint64_t *seed, uint64_t below)
@@ -324,6 +335,7 @@ int main(void)
         TEST(a_day_marks_its_first_edits_and_the_newest),
         TEST(the_oldest_days_go_by_age_and_by_size),
         TEST(days_go_with_their_job_in_steps),
+        TEST(the_last_day_takes_the_counter_along),
     };
     const struct CMUnitTest pure[] = {
         cmocka_unit_test(a_median_is_within_an_eighth),
