@@ -115,7 +115,7 @@ class Estate(contextlib.ExitStack):
                 if job.is_due(at) and job.more.get("enabled", True):
                     self.plan(at, self.start_run, job)
         if self.end - SLOWER_SINCE_DAYS * DAY > self.begin:
-            self.plan(self.end - SLOWER_SINCE_DAYS * DAY, self.ask, "PATCH", "/api/v1/jobs/search-reindex", {"command": "search reindex --with-reviews"})
+            self.plan(self.end - SLOWER_SINCE_DAYS * DAY, self.ask, "PATCH", "/api/v1/jobs/search-reindex", {"config": {"command": "search reindex --with-reviews"}})
         while self.events:
             at, _, action, arguments = heapq.heappop(self.events)
             self.set_clock(min(at, self.end))
