@@ -117,7 +117,7 @@ static void check_expectations(struct attempt *attempt)
     const struct attempt_facts facts = {
         .duration_ms = report->duration_ms + (attempt->detaching != NULL ? attempt->detaching->before_ms : 0),
         .watch = attempt->watch,
-        .is_output_lost = report->is_output_lost || attempt->has_dropped_output || attempt->is_found};
+        .is_output_lost = report->is_output_lost || attempt->has_dropped_output};
     if (!expectation_is_broken(run_values_of(buffer_bytes(&attempt->values)).expect, &facts, attempt->message))
         return;
     report->outcome = RUN_FAILED;

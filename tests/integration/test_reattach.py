@@ -17,7 +17,8 @@ class ReattachTest(TestCase):
         self.addCleanup(self.node.close)
         self.node.start()
         self.gate = self.node.work / "gate"
-        Steps(self.node).create("probe", {"act": "detached", "gate": str(self.gate)}, name="away", outputs=["state"], retry_policy=None)
+        Steps(self.node).create("probe", {"act": "detached", "gate": str(self.gate)}, name="away", outputs=["state"], retry_policy=None,
+                                expect={"output_lacks": "ERROR"})
         self.run_id = self.node.trigger("away")["id"]
         wait_for(lambda: self.node.execution(self.run_id)["status"] == "running", "the run")
         store = self.node.data_dir / "local" / "data.mdb"
