@@ -137,7 +137,8 @@ static void *thread_main(void *arg)
                                     .outcome = end.outcome,
                                     .exit_code = end.exit_code,
                                     .retry = end.retry,
-                                    .message = end.message[0] != '\0' ? end.message : NULL};
+                                    .message = end.message[0] != '\0' ? end.message : NULL,
+                                    .flags = end.is_output_lost ? CHRONOS_RESULT_OUTPUT_LOST : 0};
     run_outputs_give(&run->outputs, &result);
     (void)run->host->ops->complete(run->host, run->token, &result); /* NOTFOUND: the host has given up the run */
     return NULL;

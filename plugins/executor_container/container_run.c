@@ -439,6 +439,15 @@ static void conclude(struct work *w, const struct calls *calls)
     }
 }
 
+/* The container goes on after its output has broken off, so its exit code does not show that. */
+static void check_output(struct work *w, const struct calls *calls)
+{
+    w->end->is_output_lost = calls->output.failed != CURLE_OK || w->frames.left > 0 || w->frames.head_size > 0;
+    if (w->end->is_output_lost) {
+        run_say(w->thread, "\n[chronos: log lost: the engine broke off the output]\n");
+    }
+}
+
 static void start_and_follow(struct work *w)
 {
     struct calls calls = {.told = RUN_GO_ON};
@@ -447,6 +456,7 @@ static void start_and_follow(struct work *w)
     path_of(w, "/wait", path);
     if (attach(w, &calls) && start(w) && begin(w, &calls.wait, "POST", path, NULL)) {
         if (follow(w, &calls)) {
+            check_output(w, &calls);
             conclude(w, &calls);
         } else {
             (void)run_ends(w->end, CHRONOS_OUTCOME_CANCELLED, "cancelled; %s did not confirm the end of the container",

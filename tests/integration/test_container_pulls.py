@@ -45,9 +45,12 @@ class Engine(http.server.BaseHTTPRequestHandler):
             return self.answer(*self.server.pull(login))
         if path.endswith("/attach"):  # stays open until the container starts
             self.answer(200)
-            return self.server.started.acquire(timeout=60)
+            self.server.started.acquire(timeout=60)
+            return self.wfile.write(self.server.frames or b"")
         if path.endswith("/start"):
             self.server.started.release()
+        if self.server.frames is not None:
+            return self.answer(201 if path == "containers/create" else 200, {"Id": "ab", "StatusCode": 0})
         if self.server.killed is not None:  # one answer serves create, wait and inspect
             return self.answer(201 if path == "containers/create" else 200, {"Id": "ab", "StatusCode": 137, "State": {"OOMKilled": self.server.killed}})
         return self.answer(200, self.server.containers) if path == "containers/json" else self.answer(404, {"message": "network lan not found"})
@@ -79,7 +82,7 @@ class PullsTest(TestCase):
     @classmethod
     def reset(cls):
         vars(cls.engine).update(versions=(44, 52), is_podman=False, containers=[], pull=lambda login: (200, {"status": "done"}), requests=[], pulls=[],
-                                killed=None, started=threading.Semaphore(0))
+                                killed=None, frames=None, started=threading.Semaphore(0))
 
     def setUp(self):
         self.reset()
@@ -147,6 +150,14 @@ class PullsTest(TestCase):
         self.engine.killed = False
         self.assertEqual(self.pull(memory="64MiB")["error"], "exit code 137 (killed); the container may have needed more than its memory of 64MiB")
         self.assertEqual(self.pull()["error"], "exit code 137")
+
+    def test_output_that_breaks_off_proves_no_absence(self):
+        frame = b"\1\0\0\0\0\0\0\5fine\n"
+        for self.engine.frames, result in ((frame, ("success", None)), (frame + frame[:3], ("failed", True)), (frame[:-2], ("failed", True))):
+            run = self.pull(expect={"output_lacks": "ERROR"})
+            self.assertEqual((run["status"], run.get("output_lost")), result, run)
+        run = self.pull()
+        self.assertEqual((run["status"], run["output"]), ("success", "fin\n[chronos: log lost: the engine broke off the output]\n"))
 
     def test_fields_of_other_tools(self):
         job = {"name": "compose", "schedule": "@manually", "container": "app", "network": "none"}
