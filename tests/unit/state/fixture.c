@@ -12,6 +12,8 @@
 
 const char *fixture_backend = "lmdb";
 
+int fixture_failures;
+
 void fixture_use(const char *backend)
 {
     fixture_backend = backend;

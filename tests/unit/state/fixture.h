@@ -46,10 +46,11 @@ struct fixture {
 
 /* "lmdb" or "sqlite": backend of the current group. */
 extern const char *fixture_backend;
-/* Runs the group once per backend; returns the sum of failures. */
+/* Runs the group once per backend; returns the sum of failures. Only the commas keep the four calls in order. */
 #define RUN_ON_BACKENDS(name, tests)                                                                                   \
-    (fixture_use("lmdb"), cmocka_run_group_tests_name(name " on lmdb", tests, NULL, NULL)) +                           \
-        (fixture_use("sqlite"), cmocka_run_group_tests_name(name " on sqlite", tests, NULL, NULL))
+    (fixture_use("lmdb"), fixture_failures = cmocka_run_group_tests_name(name " on lmdb", tests, NULL, NULL),          \
+     fixture_use("sqlite"), fixture_failures + cmocka_run_group_tests_name(name " on sqlite", tests, NULL, NULL))
+extern int fixture_failures;
 void fixture_use(const char *backend);
 
 struct fixture *fixture_open(const char *backend, uint64_t map_bytes);       /* 0: the default */
