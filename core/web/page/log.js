@@ -170,7 +170,7 @@ export function markAt(marks, offset) {
     if (marks[middle].offset <= offset) low = middle + 1;
     else high = middle;
   }
-  return marks[low - 1];
+  return low > 0 ? marks[low - 1] : undefined;
 }
 
 /** Whether a line reads like an error. "0 failed" and "failed=0" do not. */
