@@ -10,7 +10,10 @@ from datetime import date
 from pathlib import Path
 
 from ctl import NOT_FOUND, CtlCase
-from harness import Node, rfc3339
+from harness import rfc3339
+from test_rounds import TUESDAY, StageCase, at
+
+from laws.clock import MONDAY
 
 DAY_S = 24 * 3600
 JOBS = "/api/v1/jobs"
@@ -82,6 +85,7 @@ class TrendsTest(CtlCase):
         self.assertEqual((lines[1].count("█"), lines[10].count("█") // 15), (5, 1))
         self.assertIn("edited (version 2)", lines[7])
         self.assertIn("1 failed", lines[10])
+        self.assertRegex(lines[1], r" 2(\.0)? kB")
         self.assertRegex(lines[-1], rf"^Slower since {self.day(6)}: 30m\w*, before 10m\w*\. The job was edited then \(version 2\)")
         self.assertIn("Too few days", self.out("job", "trends", "backup", "--since", self.day(8)))
         self.assertIn("No runs", self.out("job", "trends", "backup", "--until", self.day(-1)))
@@ -96,6 +100,27 @@ class TrendsTest(CtlCase):
         self.node.delete(f"{JOBS}/short")
         self.node.create(name="short", schedule="@manually", command="true")
         self.assertEqual(self.trends(job="short")["days"], [])
+
+
+class BackfillAndRestore(StageCase):
+    def days(self):
+        return [(day["day"], day["results"], "late_ms" in day) for day in self.stage.get("/jobs/backup/trends")["days"]]
+
+    def test_a_backfill_counts_today_and_a_restore_brings_the_days_back(self):
+        monday, tuesday = rfc3339(MONDAY)[:10], rfc3339(TUESDAY)[:10]
+        self.job("backup", schedule="0 2 * * *")
+        self.go_to(at(MONDAY, 2))
+        self.go_to(at(TUESDAY, 1))
+        self.then("POST", "/jobs/backup/backfill", {"from": rfc3339(MONDAY - 2 * DAY_S), "to": rfc3339(MONDAY)})
+        self.assertEqual(self.days(), [(monday, {"success": 1}, True), (tuesday, {"success": 2}, False)])
+
+        self.api("PATCH", "/jobs/backup", {"timeout": "2h"})
+        saved, snapshot = self.stage.get("/jobs/backup/trends"), self.stage.snapshot()
+        self.trigger("backup")
+        self.stage.restore(snapshot)
+        self.assertEqual((self.stage.get("/jobs/backup/trends"), len(saved["edits"])), (saved, 1))
+        self.fail_once("backup")
+        self.assertEqual(self.days()[1], (tuesday, {"success": 2, "failed": 1}, False))
 
 
 if __name__ == "__main__":

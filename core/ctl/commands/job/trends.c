@@ -33,9 +33,9 @@ static void time_cell(struct table *table, int64_t ms)
 
 static void size_cell(struct table *table, int64_t bytes)
 {
-    char text[DURATION_TEXT_SIZE] = "";
+    char text[RELATIVE_TEXT_SIZE] = "";
     if (bytes >= 0)
-        size_round(bytes, text);
+        show_bytes(bytes, text);
     table_cell(table, CELL_PLAIN, text);
 }
 
@@ -201,10 +201,9 @@ const struct command command_job_trends = {
     .flags = trends_flags,
     .run = run_job_trends,
     .summary = "Show a job's results and durations day by day, and since when it is slower",
-    .details =
-        "Days are those of UTC, and reach back 400 days. Durations, OUTPUT and CPU are those of successes.\n"
-        "LATE, OUTPUT and CPU are medians, and MEMORY is the peak.\n"
-        "\n"
-        "Example:\n"
-        "  chronosctl job trends nightly --since 90d\n",
+    .details = "Days are those of UTC, and reach back 400 days. Durations, OUTPUT and CPU are those of successes.\n"
+               "LATE, OUTPUT and CPU are medians, and MEMORY is the peak.\n"
+               "\n"
+               "Example:\n"
+               "  chronosctl job trends nightly --since 90d\n",
 };
