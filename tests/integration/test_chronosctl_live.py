@@ -10,6 +10,7 @@ import subprocess
 import termios
 import time
 import unittest
+from urllib.parse import urlsplit
 
 from ctl import CTL, NOT_FOUND, RUN_FAILED, USAGE, CtlCase
 from harness import DEADLINE_S, wait_for
@@ -113,6 +114,12 @@ class Daily(CtlCase):
         self.out("call", "add", "remind", "--key", "now")
         wait_for(lambda: self.names("call", "list", "remind", "--status", "failed"), "the failure")
         self.assertEqual(self.names("call", "list", "remind", "--status", "failed,running,waiting"), ["now", "later"])
+
+    def test_new_ping_urls_by_tag(self):
+        old = {name: self.node.create(name=name, ping={"every": "1d"}, tags={"team": name[0]})["ping_url"] for name in ("a1", "a2", "b1")}
+        self.create("a3", tags={"team": "a"})
+        new = re.findall(r"\S*/ping/\S+", self.out("job", "renew-ping-url", "--tag", "team=a"))
+        self.assertEqual([self.node.post(urlsplit(url).path).status for url in (*old.values(), *new)], [404, 404, 200, 200, 200])
 
     def test_tags(self):
         tag = ["--tag", "team=a"]

@@ -1,5 +1,7 @@
 # ctest: once
 """Deadlines of jobs and pipelines. The clock moves as in test_rounds.py, and starts on Monday at 00:35."""
+import math
+import time
 import unittest
 from urllib.parse import urlsplit
 
@@ -119,6 +121,21 @@ class OneNode(DeadlineCase):
         self.assertEqual([(run["trigger"], "deadline" in run) for run in self.stage.runs_of("fixed")],
                          [("schedule", True), ("manual", True), ("backfill", False), ("replay", False)])
 
+    def test_a_skipped_run_shares_the_fate_of_the_one_that_still_runs(self):
+        """The second due time comes without a step of the clock, which the end of a running command would not follow."""
+        names = ("quick", "slow")
+        for name in names:
+            self.job(name, schedule="0,1 0 1 * * *", deadline="02:30", timeout="9h", concurrency="forbid")
+            self.commands.hold(name)
+        self.go_to(at(MONDAY, 1))
+        self.eventually(lambda: [[run["reason"] for run in self.stage.runs_of(name)] for name in names], [[None, "overlap"]] * 2)
+        self.release("quick")
+        self.go_to(at(MONDAY, 2, 31))
+        for name, state in zip(names, ("met", "missed")):
+            for run in self.stage.runs_of(name):
+                self.deadline(run, state)
+        self.told(("slow", MISSED))
+
     def test_joins_pings_and_the_field(self):
         self.job("a", schedule="0 1 * * *")
         self.job("b", schedule="0 2 * * *")
@@ -196,6 +213,24 @@ class Hosts(TestCase):
         for team, count in (("a", 1), ("b", 0)):
             token = node.post("/api/v1/tokens", {"name": team, "role": "viewer", "tags": {"team": team}}).json["token"]
             self.assertEqual(len(node.get("/api/v1/attention", headers={"Authorization": f"Bearer {token}"}).json["deadlines"]), count)
+        self.check_a_late_report(node, fleet, hook)
+
+    def check_a_late_report(self, node, fleet, hook):
+        """The command succeeds while its agent is down. Only then is the deadline set close, so no timing matters."""
+        agent = fleet.agents["web-1"]
+        fleet.hold("away")
+        fleet.job("away", hosts="web-1", all=False, autonomous=True, schedule="* * * * * *", concurrency="forbid", deadline="1h")
+        run, = wait_for(lambda: node.executions("away", status="running"), "the run")
+        fleet.await_starts("away", 1)
+        agent.kill9()
+        fleet.release("away")
+        wait_for(lambda: not agent.supervisor_pids(), "the end of the command")
+        seconds = math.ceil(time.time() - instant(run["scheduled_time"]))
+        self.assertEqual(node.patch("/api/v1/jobs/away", {"deadline": f"{seconds}s"}).status, 200)
+        wait_for(lambda: any(b"away missed its deadline" in body for *_, body in hook.received), "the message")
+        wait_for(lambda: node.execution(run["id"])["deadline"]["state"] == "missed", "the missed deadline")
+        agent.start()
+        wait_for(lambda: node.execution(run["id"])["deadline"]["state"] == "met", "the late report to meet the deadline")
 
 
 if __name__ == "__main__":

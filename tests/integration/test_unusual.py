@@ -73,6 +73,11 @@ class Unusual(CtlCase):
             answer = self.node.request("GET", f"/api/v1/{path}", headers={"Authorization": f"Bearer {token}"})
             self.assertEqual([item["job_name"] for item in answer.json[member]], ["copy"])
 
+        own, foreign = (self.node.get(f"/api/v1/jobs/{name}/trends", headers={"Authorization": f"Bearer {token}"}) for name in ("copy", "dump"))
+        self.assertEqual([sum(day[member] for day in own.json["days"]) for member in ("runs", "unusual")], [RUNS_MIN + 1, 1])
+        self.assertEqual(foreign.status, 404)
+        self.assertIn("1 unusual", self.out("job", "trends", "copy", environment={"CHRONOS_TOKEN": token}))
+
     def test_each_host_has_its_own_history(self):
         with Fleet(self.node) as fleet:
             fleet.add("web-1", "web-2", "web-3")

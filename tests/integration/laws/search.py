@@ -21,11 +21,13 @@ from laws.operations import KEYS, draw_job, draw_step, perform
 from laws.pictures import check_rename
 from laws.pipeline_operations import draw_pipeline, region
 from laws.pipelines import check_pipeline
+from laws.records import check_records
 from laws.world import Violation, World
 
 # In the order of checking: the last two send changes.
-LAWS = {10: check_detached, 9: check_pipeline, 5: check_rename, 4: check_joins, 8: check_fields, 1: check_health, 3: check_explain, 2: check_alerts, 7: check_export, 6: check_apply}
-EVENTUAL = {1, 2, 10}  # metrics and messages follow a moment after the runs, and a node needs time to attach
+LAWS = {10: check_detached, 9: check_pipeline, 5: check_rename, 4: check_joins, 8: check_fields, 1: check_health, 3: check_explain, 2: check_alerts,
+        11: check_records, 7: check_export, 6: check_apply}
+EVENTUAL = {1, 2, 10, 11}  # metrics, messages and the output of hosts follow a moment after the runs, and a node needs time to attach
 STEPS = 24
 SHRINKING_PATIENCE_S = 4  # only for guesses: what is reported has failed with the whole deadline
 
