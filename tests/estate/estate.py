@@ -1,6 +1,6 @@
 """Three nodes with 60 jobs, a pipeline, 20 hosts and a history, to try the page and chronosctl. It runs until you end it.
 
-The history is real: the nodes and agents live through these days under a clock that jumps from one start or end of a run to the next.
+The history is real: the first node and the agents live through these days under a clock that jumps from one start or end of a run to the next.
 The jobs' programs are stand-ins that wait for their output and exit code from this script.
 """
 import argparse
@@ -42,10 +42,13 @@ class Estate(contextlib.ExitStack):
         self.events, self.numbers, self.succeeded = [], itertools.count(), set()
         self.write_programs()
         self.set_clock(self.begin - HOUR / 2)
-        self.start_nodes()
+        self.start_node()
         self.start_hosts()
         self.declare()
         self.live()
+        for node in self.cluster.nodes[1:]:  # only now: a leader distrusts a jump of its clock until the others confirm it
+            node.start()
+        self.cluster.settle()
         for job in JOBS:
             (self.folder / job.name).unlink()
 
@@ -62,13 +65,13 @@ class Estate(contextlib.ExitStack):
         for job in JOBS:
             os.mkfifo(self.folder / job.name)
 
-    def start_nodes(self) -> None:
+    def start_node(self) -> None:
         cluster = Cluster(3, extra=LISTENS + "storage: {execution_retention: 30d}\n")
         for node in cluster.nodes:
             node.environment.update(self.shim)
             node.config = node.config.replace("1000ms", "5s")
-        self.cluster = self.enter_context(cluster)
-        self.node = cluster.leader()
+        self.cluster = self.push(cluster)
+        self.node = cluster.nodes[0].start()
         self.connection = http.client.HTTPConnection("127.0.0.1", self.node.port, timeout=DEADLINE_S)
         wait_for(lambda: self.node.status()["feature_level"] >= 3, "the feature level to rise")
 
