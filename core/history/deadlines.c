@@ -1,5 +1,6 @@
 #include "history/deadlines.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "job/scope.h"
@@ -39,6 +40,8 @@ static enum status read_deadline(struct deadline_reader *r, const struct deadlin
     if (row.state != DEADLINE_MET && (status = outlook_of_steps(&r->outlook, key, !is_missed, &outlook)) != STATUS_OK)
         return status;
     r->last.state = outlook_judge(&outlook, row.at_ms, is_missed);
+    r->last.culprit = outlook.culprit;
+    r->last.cause = outlook_cause(&outlook);
     r->last.due_ms = row.due_ms;
     r->last.at_ms = row.at_ms;
     r->last.expected_ms = expected_ms(&outlook);
@@ -60,6 +63,19 @@ static void write_id(struct json_writer *w, const char *key, const char *prefix,
     json_member_string(w, key, text);
 }
 
+static void write_cause(struct deadline_reader *r, const struct shown_deadline *shown, struct json_writer *w)
+{
+    char text[ERROR_TEXT_SIZE];
+    struct job_spec spec;
+    struct error ignored; /* reads of the job itself report a damaged row */
+    if (shown->cause == NULL)
+        return;
+    const bool is_named = scope_has_job(r->outlook.view, shown->culprit, r->scope) &&
+                          state_get_spec(r->outlook.view, shown->culprit, &spec, &ignored) == STATUS_OK;
+    (void)snprintf(text, sizeof text, "%s %s", is_named ? spec.name : "a step", shown->cause);
+    json_member_string(w, "cause", text);
+}
+
 static void write_object(struct deadline_reader *r, const struct shown_deadline *shown, bool is_listed,
                          struct json_writer *w)
 {
@@ -77,6 +93,7 @@ static void write_object(struct deadline_reader *r, const struct shown_deadline 
         write_id(w, "job_id", JOB_ID_PREFIX, &spec.id);
         write_id(w, "round", EXECUTION_ID_PREFIX, &shown->key.round);
         json_member_time(w, "scheduled_time", shown->due_ms);
+        write_cause(r, shown, w);
     }
     json_object_end(w);
 }

@@ -10,6 +10,8 @@ struct shown_deadline {
     struct deadline_key key;
     enum deadline_state state;                   /* VOID: there is none */
     int64_t due_ms, at_ms, expected_ms, done_ms; /* the last two: 0 if unknown */
+    uint64_t culprit;                            /* see struct outlook */
+    const char *cause;                           /* see outlook_cause */
 };
 
 /* For one view. Its `outlook.err` gets the errors. */

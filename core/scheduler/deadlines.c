@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "scheduler/scheduler_internal.h"
 #include "state/deadlines/outlook.h"
+#include "state/restores.h"
 
 enum {
     DAY_S = 24 * 60 * 60,
@@ -142,6 +143,7 @@ struct look {
     const struct zone *zone;
 };
 
+/* Whoever reads the message may see the job that has the deadline, but perhaps no other step. */
 static void describe_outlook(struct look *look, const struct deadline_note *note, char *out, size_t size)
 {
     const struct outlook *outlook = &look->outlook;
@@ -149,10 +151,11 @@ static void describe_outlook(struct look *look, const struct deadline_note *note
     char late[DURATION_TEXT_SIZE];
     struct job_spec spec;
     duration_format(late_ms > 0 ? (late_ms + grain_ms - 1) / grain_ms * grain_ms : 0, late);
-    if (outlook->kind == OUTLOOK_BROKEN) {
-        const bool is_known = state_get_spec(look->reader.view, outlook->culprit, &spec, look->reader.err) == STATUS_OK;
+    if (outlook->kind == OUTLOOK_BROKEN || outlook->culprit != 0) {
+        const bool is_known = outlook->culprit == note->key.serial &&
+                              state_get_spec(look->reader.view, outlook->culprit, &spec, look->reader.err) == STATUS_OK;
         (void)snprintf(out, size, "%s %s", is_known ? spec.name : "a step",
-                       outlook->culprit != 0 ? step_end_words(&outlook->end) : "did not succeed");
+                       outlook->culprit != 0 ? outlook_cause(outlook) : "did not succeed");
     } else if (outlook->kind == OUTLOOK_DONE) {
         (void)snprintf(out, size, "was done %s later", late);
     } else if (outlook->end_ms > look->reader.now_ms) {
@@ -172,13 +175,23 @@ static void describe(struct look *look, struct deadline_note *note)
     describe_outlook(look, note, note->why + size, sizeof note->why - (size_t)size);
 }
 
-/* A pause keeps it quiet, and voids it when it passes. A restore voids those that the old cluster may have met. */
-static enum deadline_state spare(struct scheduler *s, const struct deadline_note *note, int64_t now_ms)
+static bool is_before_restore(struct outlook_reader *r, int64_t at_ms)
 {
+    struct restores restores;
+    return state_get_restores(r->view, &restores, r->err) == STATUS_OK && restores.count > 0 &&
+           at_ms <= restores.items[restores.count - 1].restored_ms &&
+           restores.items[restores.count - 1].restored_ms <= r->now_ms;
+}
+
+/* A pause keeps it quiet, and voids it when it passes. A restore voids those that the old cluster may have met or
+ * told of. */
+static enum deadline_state spare(struct scheduler *s, const struct deadline_note *note, struct outlook_reader *r)
+{
+    const int64_t now_ms = r->now_ms;
     int64_t until_ms;
     if (note->state != DEADLINE_AT_RISK && note->state != DEADLINE_MISSED)
         return note->state;
-    if (note->at_ms <= s->restored_ms)
+    if (note->at_ms <= s->restored_ms || is_before_restore(r, note->at_ms))
         return DEADLINE_VOID;
     if (s->pauses == NULL ||
         !job_is_paused(s, note->key.serial, now_ms < note->at_ms ? now_ms : note->at_ms, &until_ms))
@@ -204,7 +217,7 @@ static enum status judge(struct scheduler *s, struct open_deadline *open, struct
         return status;
     ret->at_ms = deadline_time(spec.rules.deadline, look->zone, look->row.due_ms);
     ret->state = outlook_judge(&look->outlook, ret->at_ms, r->now_ms > ret->at_ms);
-    ret->state = spare(s, ret, r->now_ms);
+    ret->state = spare(s, ret, r);
     ret->done_ms = ret->state == DEADLINE_MET ? look->outlook.end_ms : 0;
     if (ret->state == DEADLINE_AT_RISK || ret->state == DEADLINE_MISSED)
         describe(look, ret);

@@ -43,7 +43,9 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
     if (event->kind == EVENT_UNUSUAL && job_is_paused(s, event->serial, event->at_ms, &ignored))
         return false;
     if (job_event_is_note(event->kind)) /* nothing owes it later, so neither that nor a pause drops it */
-        return (notifier->given.tells >> event->kind & 1) != 0 && notifier_chooses(s, notifier, event->serial);
+        return (notifier->given.tells >> event->kind & 1) != 0 &&
+               (!event->is_repeat || notifier->given.tells_repeats != 0) &&
+               notifier_chooses(s, notifier, event->serial);
     if (alert != NULL && (int64_t)load_be64(event->key.bytes) < alert->given_up.index)
         return false;
     if (event->notifier != 0)

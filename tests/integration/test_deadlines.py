@@ -136,6 +136,34 @@ class OneNode(DeadlineCase):
                 self.deadline(run, state)
         self.told(("slow", MISSED))
 
+    def test_a_paused_or_disabled_step_is_not_done(self):
+        for name in ("paused", "middle", "end"):
+            self.job(name, schedule="0 1 * * *", deadline="1h")
+            self.job(f"{name}-2", name, deadline="1h")
+        self.job("paused-3", "paused-2", deadline="1h")
+        self.job("middle-3", "middle-2")
+        self.api("POST", "/pauses", {"jobs": ["paused-2"]})
+        for name in ("middle-2", "end-2"):
+            self.api("POST", f"/jobs/{name}/disable")
+        late = ("paused", "paused-3", "middle", "end")
+        self.go_to(at(MONDAY, 1))
+        self.told(*((name, RISK) for name in late))
+        self.go_to(at(MONDAY, 2, 1))
+        self.told(*((name, event) for name in late for event in (RISK, MISSED)))
+        self.assertEqual(self.error("paused", MISSED), "it was due by 02:00 UTC, and a step was paused")
+        self.assertRegex(self.stage.ctl("status").stdout, "end missed it.*: end-2 was disabled")
+
+    def test_repeats_are_held_back_for_12_hours(self):
+        self.api("PUT", "/notifiers/all", self.inbox.notifier("all", on=[MISSED], repeat=True))
+        self.job("fails", schedule="0 1,3 * * *", deadline="1h", **ONCE)
+        self.commands.set_fault("fails")
+        for count, (day, hour, told) in enumerate(((MONDAY, 1, 1), (MONDAY, 3, 1), (TUESDAY, 1, 2)), 1):
+            self.go_to(at(day, hour))
+            self.eventually(self.overview, [("fails", "at_risk")])
+            self.go_to(at(day, hour + 1, 1))
+            self.eventually(lambda: len(self.inbox.events("all")), count)
+            self.told(*[("fails", RISK), ("fails", MISSED)] * told)
+
     def test_joins_pings_and_the_field(self):
         self.job("a", schedule="0 1 * * *")
         self.job("b", schedule="0 2 * * *")
@@ -171,13 +199,19 @@ class OneNode(DeadlineCase):
         for name, deadline in (("old", "02:00"), ("new", "06:00")):
             self.job(name, schedule="0 1 * * *", deadline=deadline)
             self.commands.hold(name)
+        self.api("PUT", "/notifiers/slow", {**self.inbox.notifier("slow", on=[RISK]), "group_wait": "5m"})
+        self.job("waits", schedule="0 1 * * *", deadline="06:00", **ONCE)
+        self.commands.set_fault("waits")
         self.go_to(at(MONDAY, 1))
+        self.told(("waits", RISK))
         snapshot = self.stage.snapshot()
         self.stage.kill_all()
         self.stage.clock.move_to(at(MONDAY, 3))
         self.stage.restore(snapshot)
         self.deadline(self.newest("old"), None)
-        self.told(("new", RISK))
+        self.told(("new", RISK), ("waits", RISK))
+        self.go_to(at(MONDAY, 3, 30))
+        self.eventually(lambda: self.inbox.events("slow"), [("new", RISK)])
 
 
 class Failover(DeadlineCase):
@@ -213,7 +247,28 @@ class Hosts(TestCase):
         for team, count in (("a", 1), ("b", 0)):
             token = node.post("/api/v1/tokens", {"name": team, "role": "viewer", "tags": {"team": team}}).json["token"]
             self.assertEqual(len(node.get("/api/v1/attention", headers={"Authorization": f"Bearer {token}"}).json["deadlines"]), count)
+        self.check_what_does_not_meet_it(node, fleet)
+        self.check_causes(node)
         self.check_a_late_report(node, fleet, hook)
+
+    def check_what_does_not_meet_it(self, node, fleet):
+        fleet.job("partly", deadline="1h", placement={"hosts": ["web-1", "absent"], "all": True})
+        node.create(name="called", schedule="@manually", command=f"mkdir {fleet.folder}/called && exit 1; true", deadline="1h", **ONCE)
+        runs = [fleet.run("partly") for _ in range(2)]
+        for count in (1, 2):
+            node.post("/api/v1/jobs/called/calls", {"calls": [{"delay": "0s"}]})
+            wait_for(lambda: sum(run["status"] in ("failed", "success") for run in node.executions("called")) == count, "the call")
+        runs += node.executions("called", status="failed") + node.executions("called", status="success")
+        self.assertEqual([(run["status"], node.execution(run["id"])["deadline"]["state"]) for run in runs],
+                         [("success", "at_risk"), ("success", "at_risk"), ("failed", "at_risk"), ("success", "met")])
+
+    def check_causes(self, node):
+        node.create(name="top", schedule="@manually", command="true", deadline="1s", tags={"team": "c"})
+        node.create(name="secret", schedule="@manually", command="true", depends_on=["top"], approval=True)
+        node.trigger("top")
+        token = node.post("/api/v1/tokens", {"name": "c", "role": "viewer", "tags": {"team": "c"}}).json["token"]
+        for options, name in (({}, "secret"), ({"headers": {"Authorization": f"Bearer {token}"}}, "a step")):
+            wait_for(lambda: f"{name} waits for approval" in [one.get("cause") for one in node.get("/api/v1/attention", **options).json["deadlines"]], "the cause")
 
     def check_a_late_report(self, node, fleet, hook):
         """The command succeeds while its agent is down. Only then is the deadline set close, so no timing matters."""

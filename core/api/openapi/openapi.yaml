@@ -1596,6 +1596,7 @@ types:
     job_id: JobId
     round: ExecutionId
     scheduled_time: time
+    cause?: text - the step that holds it up, and why; without its name outside the scope
   StepCounts: map of integer - steps, by StepStatus
   RoundPage:
     rounds: list of Round

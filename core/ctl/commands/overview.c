@@ -345,6 +345,8 @@ static void append_deadlines(const struct invocation *invocation, const cJSON *a
             append_when(&text, "done", deadline, "completed_at");
         else
             append_when(&text, "expected", deadline, "expected_at");
+        if (member_string(deadline, "cause") != NULL)
+            buffer_appendf(&text, ": %s", text_in(deadline, "cause"));
         append_line(invocation, out, "Deadline:", is_missed ? CELL_BAD : CELL_BUSY, &text);
     }
     buffer_deinit(&text);

@@ -53,14 +53,18 @@ static enum status note_origin(struct apply *a, const struct restore *restore)
                      (struct bytes){row, sizeof row});
 }
 
-/* The steps of a round end one by one, so their events stay. Messages are owed again. */
+/* The steps of a round end one by one, so their events stay. Messages are owed again. One about a
+ * deadline names a round, too, but the old cluster may have sent it. */
 static enum status forget_event(struct apply *a, struct bytes bytes)
 {
     struct event_key key = {{0}};
     struct event_row event;
     memcpy(key.bytes, bytes.data, bytes.size < sizeof key.bytes ? bytes.size : sizeof key.bytes);
     enum status status = load_event(a, &key, &event);
-    return status || !id_is_zero(&event.round) ? status : apply_delete(a, STATE_EVENTS, bytes);
+    if (status)
+        return status;
+    const bool is_of_deadline = event.kind == EVENT_DEADLINE_AT_RISK || event.kind == EVENT_DEADLINE_MISSED;
+    return !id_is_zero(&event.round) && !is_of_deadline ? STATUS_OK : apply_delete(a, STATE_EVENTS, bytes);
 }
 
 /* Deletes the state that belonged to the runs that have just ended. */

@@ -141,6 +141,17 @@ enum status deadlines_sweep(struct apply *a, const struct id *from, const struct
 
 /* --- DEADLINE --- */
 
+/* Fills in the times at which the new alarm `row` was told. Returns whether its event is a repeat. */
+static bool note_telling(struct deadline_row *row, const struct deadline_row *alarm)
+{
+    const bool is_missed = row->state == DEADLINE_MISSED;
+    const int64_t told_ms = is_missed ? alarm->miss_told_ms : alarm->risk_told_ms, since_ms = row->at_ms - told_ms;
+    const bool is_repeat = told_ms != 0 && since_ms > -DEADLINE_REPEAT_MS && since_ms < DEADLINE_REPEAT_MS;
+    row->risk_told_ms = is_repeat ? alarm->risk_told_ms : row->at_ms;
+    row->miss_told_ms = is_repeat || !is_missed ? alarm->miss_told_ms : row->at_ms;
+    return is_repeat;
+}
+
 /* Rounds of a job that share their deadline share its events, too. */
 static enum status raise_alarm(struct apply *a, const struct deadline_note *note, struct deadline_row row,
                                const struct deadline_row *alarm)
@@ -150,6 +161,7 @@ static enum status raise_alarm(struct apply *a, const struct deadline_note *note
     enum status status = glance_spec(a, note->key.serial, &spec);
     if (status || spec.rules.deadline == 0 || is_told)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    const bool is_repeat = a->state->work.notifier_count > 0 && note_telling(&row, alarm);
     row.round = note->key.round;
     status = save(a, LINK_DEADLINE_ALARM, &note->key, &row);
     if (status || a->state->work.notifier_count == 0)
@@ -160,6 +172,7 @@ static enum status raise_alarm(struct apply *a, const struct deadline_note *note
                                .at_ms = a->wall_ms,
                                .scheduled_ms = row.due_ms,
                                .count = 1,
+                               .is_repeat = is_repeat,
                                .round = row.round,
                                .executions = KEY_BYTES(row.round),
                                .error = texts_one(note->why)});

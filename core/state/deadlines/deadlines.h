@@ -25,11 +25,12 @@ static inline int64_t deadline_minute(int64_t deadline)
 enum deadline_state { DEADLINE_ON_TIME, DEADLINE_AT_RISK, DEADLINE_MISSED, DEADLINE_MET, DEADLINE_VOID };
 
 struct deadline_row {
-    int64_t due_ms;  /* scheduled time of the round */
-    int64_t at_ms;   /* 0: a time of day that the leader has not computed yet */
-    int64_t state;   /* AT_RISK stays once it was reported; readers judge again */
-    int64_t done_ms; /* of MET */
-    struct id round; /* only in an alarm */
+    int64_t due_ms;                     /* scheduled time of the round */
+    int64_t at_ms;                      /* 0: a time of day that the leader has not computed yet */
+    int64_t state;                      /* AT_RISK stays once it was reported; readers judge again */
+    int64_t done_ms;                    /* of MET */
+    struct id round;                    /* only in an alarm, as the next two */
+    int64_t risk_told_ms, miss_told_ms; /* `at_ms` of the newest event that was no repeat; a miss counts for both */
 };
 void deadline_row_encode(const struct deadline_row *row, struct buffer *out);
 must_use enum status deadline_row_decode(struct bytes row, struct deadline_row *ret, struct error *err);
@@ -48,7 +49,9 @@ must_use enum status state_get_deadline(struct state_view *view, enum link_kind 
 must_use enum status state_next_deadline(struct state_view *view, enum link_kind kind, struct deadline_key *key,
                                          struct deadline_row *ret, struct error *err);
 
-/* DEADLINE: an item is void if its row is not open. AT_RISK and MISSED each add an event, once for a row. */
+/* DEADLINE: an item is void if its row is not open. AT_RISK and MISSED each add an event, once for a row.
+ * While a job meets no deadline, those within DEADLINE_REPEAT_MS of one that was told are repeats. */
+enum { DEADLINE_REPEAT_MS = 12 * 3600 * 1000 };
 struct deadline_note {
     struct deadline_key key;
     enum deadline_state state;

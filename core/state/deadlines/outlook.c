@@ -124,6 +124,7 @@ static enum status expect_run(struct outlook_reader *r, const struct open_run *r
         start_ms = later(start_ms, run->next_attempt_ms - behind_ms);
     }
     *ret = (struct outlook){.is_guess = run->phase == PHASE_APPROVAL || run->reason == REASON_PING};
+    ret->culprit = run->phase == PHASE_APPROVAL ? run->serial : 0;
     if (!status)
         status = usual_time(r, run->serial, run->scheduled_ms, is_thorough, &usual_ms);
     expect_end(r, start_ms, usual_ms, ret);
@@ -181,16 +182,50 @@ struct step_outlook {
 struct survey {
     struct outlook_reader *r;
     struct round round;
+    uint64_t top; /* the job that has the deadline */
     bool accepts_later;
     struct map by_serial;
     uint32_t count, links;
     struct step_outlook steps[DEADLINE_STEPS_MAX];
 };
 
-static bool is_left_out(const struct step_end *end)
+/* Any other reason of a success says why hosts missed the run. */
+static bool is_done(const struct step_end *end)
 {
-    return end->status == RUN_SKIPPED &&
-           (end->is_planned || end->reason == REASON_DISABLED || end->cause == REASON_PAUSED);
+    return end->status == RUN_SUCCESS &&
+           (end->reason == REASON_NONE || end->reason == REASON_SKIPS_REST || end->reason == REASON_MARKED_DONE);
+}
+
+static bool is_left_out(const struct survey *s, uint64_t serial, const struct step_end *end)
+{
+    const bool is_off = end->reason == REASON_DISABLED || end->reason == REASON_PAUSED;
+    return end->status == RUN_SKIPPED && (end->is_planned || (is_off && serial == s->top));
+}
+
+static bool has_host_reason(struct bytes run)
+{
+    const struct bytes text = document_member(run, "reason");
+    const char *plain = reason_name(REASON_SKIPS_REST), *quoted = text.data;
+    return text.size > 0 && quoted[0] == '"' &&
+           (text.size != strlen(plain) + 2 || memcmp(quoted + 1, plain, text.size - 2) != 0);
+}
+
+/* Whether the job's newest success can stand for another run: a call or a run that hosts missed cannot. */
+static bool can_stand_in(struct outlook_reader *r, const struct job_marks *marks)
+{
+    struct id at = marks->newest;
+    struct error ignored; /* lists of the runs report it */
+    for (int i = 0; i < USUAL_READ_MAX && !id_is_zero(&at); i++, r->work++) {
+        struct execution_row ended;
+        struct open_run open;
+        if (state_get_execution(r->view, &at, &ended, &ignored) != STATUS_OK)
+            at = state_get_open(r->view, &at, &open, &ignored) == STATUS_OK ? open.previous : (struct id){{0}};
+        else if (ended.status == RUN_SUCCESS && ended.completed_ms == marks->success_ms)
+            return ended.trigger != TRIGGER_CALL && !has_host_reason(ended.json);
+        else
+            at = ended.previous;
+    }
+    return true;
 }
 
 /* After an overlap, the run that was in the way does the work. */
@@ -199,15 +234,15 @@ static enum status take_result(struct survey *s, const struct step_row *row, str
     const bool is_overlap = row->end.status == RUN_SKIPPED && reason_is_overlap((enum reason)row->end.cause);
     struct job_marks marks = {.success_ms = 0};
     step->outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = row->completed_ms};
-    if (row->end.status == RUN_SUCCESS)
+    if (is_done(&row->end))
         return STATUS_OK;
     step->outlook.kind = OUTLOOK_NONE;
-    if (is_left_out(&row->end))
+    if (is_left_out(s, step->serial, &row->end))
         return STATUS_OK;
-    const enum status status =
-        s->accepts_later ? state_get_marks(s->r->view, step->serial, &marks, s->r->err) : STATUS_OK;
+    const bool accepts_later = s->accepts_later && s->round.row.trigger != TRIGGER_CALL;
+    const enum status status = accepts_later ? state_get_marks(s->r->view, step->serial, &marks, s->r->err) : STATUS_OK;
     if (marks.last_status == RUN_SUCCESS && marks.success_ms > later(row->completed_ms, row->scheduled_ms) &&
-        (is_overlap || marks.last_run_ms >= row->scheduled_ms))
+        (is_overlap || marks.last_run_ms >= row->scheduled_ms) && can_stand_in(s->r, &marks))
         step->outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = marks.success_ms};
     else if (is_overlap)
         step->outlook = (struct outlook){.kind = OUTLOOK_OPEN, .end_ms = s->r->now_ms, .is_guess = true};
@@ -260,10 +295,14 @@ __attribute__((noinline)) static enum status take_coming(struct survey *s, const
 {
     struct job_spec spec;
     const enum status status = state_get_spec(s->r->view, step->serial, &spec, s->r->err);
-    if (status || !spec.enabled || !(parents->is_coming || step->is_stored))
+    if (status || !(parents->is_coming || step->is_stored))
         return or_absent(status);
     const bool is_any = spec.rules.depends_any != 0;
     step->is_uncertain = !step->is_stored && parents->certain < (is_any ? 1 : parents->count);
+    if (!spec.enabled) { /* it takes no time, and is open until it is skipped */
+        expect_end(s->r, parents->last_ms, 0, &step->outlook);
+        return STATUS_OK;
+    }
     step->outlook.is_guess = parents->is_guess || spec.rules.approval_role != 0;
     step->followed = 0;
     return expect_step(s, is_any && parents->is_coming ? parents->first_ms : parents->last_ms, step);
@@ -316,7 +355,7 @@ static void add_step(const struct outlook *step, struct outlook *sum)
 {
     const int64_t end_ms = step->kind != OUTLOOK_NONE ? later(sum->end_ms, step->end_ms) : sum->end_ms;
     const bool is_guess = sum->is_guess || step->is_guess;
-    if (step->kind > sum->kind || (step->kind == OUTLOOK_BROKEN && sum->end.reason == REASON_PARENT))
+    if (step->kind > sum->kind || (step->kind == sum->kind && (sum->culprit == 0 || sum->end.reason == REASON_PARENT)))
         *sum = *step;
     sum->end_ms = end_ms;
     sum->is_guess = is_guess;
@@ -363,13 +402,24 @@ enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key
     map_init(&s->by_serial);
     *ret = (struct outlook){.kind = OUTLOOK_NONE};
     enum status status = state_find_round(r->view, &key->round, &s->round, r->err);
+    s->top = key->serial != 0 ? key->serial : (uint64_t)s->round.row.first;
     if (!status)
-        status = sum_steps(s, key->serial != 0 ? key->serial : (uint64_t)s->round.row.first, ret);
+        status = sum_steps(s, s->top, ret);
     if (status == STATUS_TOO_MANY)
         *ret = whole_round(&s->round.row, r->now_ms);
     map_deinit(&s->by_serial);
     free(s);
     return status == STATUS_TOO_MANY ? STATUS_OK : or_absent(status);
+}
+
+const char *outlook_cause(const struct outlook *outlook)
+{
+    if (outlook->culprit == 0)
+        return NULL;
+    return outlook->kind == OUTLOOK_OPEN          ? "waits for approval"
+           : outlook->end.status == RUN_SUCCESS   ? "did not run on all its hosts"
+           : outlook->end.reason == REASON_PARENT ? "was blocked"
+                                                  : step_end_words(&outlook->end);
 }
 
 enum deadline_state outlook_judge(const struct outlook *outlook, int64_t at_ms, bool has_passed)

@@ -31,7 +31,7 @@ struct outlook {
     enum outlook_kind kind;
     int64_t end_ms;      /* DONE: the last success. OPEN: the expected end */
     bool is_guess;       /* OPEN: something is unknown, so `end_ms` is only the earliest end */
-    uint64_t culprit;    /* BROKEN: serial of such a step; 0: unknown */
+    uint64_t culprit;    /* BROKEN: serial of such a step. OPEN: of one that waits for approval. 0: none known */
     struct step_end end; /* ... and how it ended */
 };
 
@@ -41,6 +41,8 @@ must_use enum status outlook_of_run(struct outlook_reader *r, const struct open_
  * of a job makes up for its step. Beyond DEADLINE_STEPS_MAX steps, the round counts as a whole. */
 must_use enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key *key, bool accepts_later,
                                       struct outlook *ret);
+/* What the culprit did, such as "failed", to follow its name. NULL: the outlook has no culprit. */
+const char *outlook_cause(const struct outlook *outlook);
 /* The state of a deadline that has this outlook. `has_passed`: its time is over. */
 enum deadline_state outlook_judge(const struct outlook *outlook, int64_t at_ms, bool has_passed);
 

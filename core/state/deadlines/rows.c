@@ -6,8 +6,9 @@
 #include "state/state_internal.h"
 
 static const struct member_field row_fields[] = {
-    INT(1, deadline_row, due_ms),  INT(2, deadline_row, at_ms), INT(3, deadline_row, state),
-    INT(4, deadline_row, done_ms), ID(5, deadline_row, round),
+    INT(1, deadline_row, due_ms),       INT(2, deadline_row, at_ms), INT(3, deadline_row, state),
+    INT(4, deadline_row, done_ms),      ID(5, deadline_row, round),  INT(6, deadline_row, risk_told_ms),
+    INT(7, deadline_row, miss_told_ms),
 };
 
 void deadline_row_encode(const struct deadline_row *row, struct buffer *out)
@@ -21,7 +22,8 @@ enum status deadline_row_decode(struct bytes row, struct deadline_row *ret, stru
     const enum status status = take_fields_row(row, "links", &read, row_fields, COUNT(row_fields), err);
     if (status)
         return status;
-    if (read.state < DEADLINE_ON_TIME || read.state > DEADLINE_MET || read.due_ms < 0 || read.at_ms < 0)
+    if (read.state < DEADLINE_ON_TIME || read.state > DEADLINE_MET || read.due_ms < 0 || read.at_ms < 0 ||
+        read.risk_told_ms < 0 || read.miss_told_ms < 0)
         return error_set(err, STATUS_CORRUPT, "the row of a deadline is damaged");
     *ret = read;
     return STATUS_OK;

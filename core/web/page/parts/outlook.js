@@ -11,7 +11,7 @@ export function Deadline({deadline, now}) {
     h("div", null,
       h("h3", null, h(Mark, {of: deadlineMark(deadline)}), h(JobLink, {name})),
       h("p", null, deadlineWords(done ? {...deadline, expected_at: null} : deadline, now)),
-      h("p", {className: "more"}, `Round of ${when(Date.parse(deadline.scheduled_time), now)}`, done && `, done ${about(Date.parse(done) - Date.parse(deadline.at))} late`),
+      h("p", {className: "more"}, `Round of ${when(Date.parse(deadline.scheduled_time), now)}`, done && `, done ${about(Date.parse(done) - Date.parse(deadline.at))} late`, deadline.cause && `: ${deadline.cause}`),
     ),
     h("div", {className: "actions"}, h("a", {className: "button", href: `#/rounds/${deadline.round}`, "aria-label": `See the late round of ${name}`}, "See the round")),
   );
