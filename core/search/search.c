@@ -63,9 +63,24 @@ static uint8_t find_lane(struct search *search, struct state_view *view, const c
     return 0;
 }
 
+static bool add_lane(void *arg, struct bytes key, struct bytes row)
+{
+    struct search *search = arg;
+    char node[NODE_TEXT_SIZE];
+    (void)row;
+    (void)snprintf(node, sizeof node, "%.*s", (int)key.size, (const char *)key.data); /* names fit */
+    for (struct lane *lane = search->lanes; lane < search->lanes + SEARCH_NODES_MAX; lane++) {
+        if (lane->node[0] == '\0')
+            memcpy(lane->node, node, sizeof node);
+        if (strcmp(lane->node, node) == 0)
+            break;
+    }
+    return true;
+}
+
 static uint32_t next_of_lane(const struct search *search, uint32_t lane, uint32_t from)
 {
-    while (from < search->count && search->targets[from].lane != lane)
+    while (from < search->count && search->targets[from].lane != lane && search->targets[from].lane != ANY_NODE)
         from++;
     return from;
 }
@@ -131,9 +146,15 @@ static void fill_batch(struct search *search, struct state_view *view, uint64_t 
         if (now_ns(search) >= until_ns)
             break;
     }
-    for (struct target *target = search->targets; target < search->targets + search->count; target++)
-        if (target->lane != IN_RECORD)
+    bool needs_all = false;
+    for (struct target *target = search->targets; target < search->targets + search->count; target++) {
+        needs_all |= target->lane == ANY_NODE;
+        if (target->lane < IN_RECORD)
             target->lane = find_lane(search, view, target->node);
+    }
+    if (needs_all)
+        search->gaps[GAP_ERROR] += state_walk_table(view, STATE_NODES, (struct bytes){NULL, 0}, false, add_lane, search,
+                                                    &ignored) != STATUS_OK;
     for (int i = 0; i < SEARCH_NODES_MAX; i++)
         search->lanes[i].next = 0;
 }
@@ -174,21 +195,39 @@ static void search_missing(struct search *search, struct state_view *view)
 {
     struct target *target = &search->targets[search->current];
     const bool is_old = id_time_ms(&target->execution) < search->query.kept_since_ms;
-    if (!search_record(search, view))
-        target->is_lost |= target->absence == ABSENCE_DELETED || (target->absence == ABSENCE_UNKNOWN && is_old);
+    if (search_record(search, view))
+        return;
+    target->is_expired = is_old && target->absence != ABSENCE_EMPTY && !target->is_lost;
+    target->is_lost |= !is_old && target->absence == ABSENCE_DELETED;
+}
+
+static void count_output(struct search *search, uint8_t flags, uint64_t bytes)
+{
+    search->outputs += bytes > 0 || (flags & END_HAS_MORE) != 0;
+    search->bytes += bytes;
+    search->gaps[GAP_CUT] += (flags & END_IS_CUT) != 0;
+    search->gaps[GAP_PER_OUTPUT] += (flags & END_HAS_MORE) != 0;
+    search->gaps[GAP_ERROR] += (flags & END_HAS_FAILED) != 0;
 }
 
 static void end_target(struct search *search, uint8_t flags, uint64_t bytes)
 {
     const struct target *target = &search->targets[search->current++];
-    search->has_matched = false;
+    search->has_matched = search->is_found = false;
+    search->asked = 0;
     search->time_ms = target->scheduled_ms;
-    search->outputs += bytes > 0 || (flags & END_HAS_MORE) != 0;
-    search->bytes += bytes;
+    search->gaps[GAP_EXPIRED] += target->is_expired;
     search->gaps[GAP_DELETED] += target->is_lost;
-    search->gaps[GAP_CUT] += (flags & END_IS_CUT) != 0;
-    search->gaps[GAP_PER_OUTPUT] += (flags & END_HAS_MORE) != 0;
-    search->gaps[GAP_ERROR] += (flags & END_HAS_FAILED) != 0;
+    count_output(search, flags, bytes);
+}
+
+/* A node is done with a target that all are asked for. The first one that has the output counts. */
+static void end_lane(struct search *search, uint8_t flags, uint64_t bytes)
+{
+    if (!search->is_found && (flags & END_IS_MISSING) == 0)
+        count_output(search, flags, bytes);
+    search->is_found |= (flags & (END_IS_MISSING | END_HAS_FAILED)) == 0 || search->has_matched;
+    search->asked++;
 }
 
 static void take_item(struct search *search, struct state_view *view, struct lane *lane, struct buffer *out)
@@ -197,8 +236,12 @@ static void take_item(struct search *search, struct state_view *view, struct lan
     struct search_item item;
     const bool is_sound = search_item_take(&r, &item); /* unless memory was short */
     lane->taken = is_sound ? lane->items.size - (size_t)(r.end - r.at) : lane->items.size;
-    if (!is_sound) {
+    if (search->targets[search->current].lane == ANY_NODE && (!is_sound || item.kind != ITEM_MATCH)) {
+        end_lane(search, is_sound ? item.flags : END_HAS_FAILED, is_sound ? item.position.offset : 0);
+    } else if (!is_sound) {
         end_target(search, END_HAS_FAILED, 0);
+    } else if (search->is_found) {
+        return; /* a match in a second copy */
     } else if (item.kind == ITEM_MATCH) {
         stream_write_match(&search->targets[search->current], &item.match, out);
         search->has_matched = true;
@@ -210,9 +253,41 @@ static void take_item(struct search *search, struct state_view *view, struct lan
     }
 }
 
+/* All nodes have had their turn. If none has the output, those that failed may have it. */
+static void end_any_node(struct search *search, struct state_view *view)
+{
+    bool has_failure = false;
+    for (int i = 0; i < SEARCH_NODES_MAX && !search->is_found; i++) {
+        search->lanes[i].missed += search->lanes[i].failure != 0;
+        has_failure |= search->lanes[i].failure != 0;
+    }
+    if (search->is_found)
+        end_target(search, 0, 0);
+    else if (has_failure)
+        (void)search_record(search, view); /* not whole, or no node would have been asked */
+    else
+        search_missing(search, view);
+}
+
+static bool advance_any_node(struct search *search, struct state_view *view, struct buffer *out)
+{
+    struct lane *lane = &search->lanes[search->asked];
+    if (search->asked == SEARCH_NODES_MAX || lane->node[0] == '\0')
+        end_any_node(search, view);
+    else if (lane->taken < lane->items.size)
+        take_item(search, view, lane, out);
+    else if (lane->failure != 0)
+        search->asked++;
+    else
+        return false;
+    return true;
+}
+
 /* False: the node of the current target has not answered yet. */
 static bool advance(struct search *search, struct state_view *view, struct buffer *out)
 {
+    if (search->targets[search->current].lane == ANY_NODE)
+        return advance_any_node(search, view, out);
     struct lane *lane = &search->lanes[search->targets[search->current].lane];
     if (lane->taken < lane->items.size) {
         take_item(search, view, lane, out);

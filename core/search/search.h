@@ -10,16 +10,18 @@
 #include "search/part.h"
 #include "state/hosts/read.h"
 
-enum { SEARCH_TAGS_MAX = 4096, SEARCH_NODES_MAX = COMMAND_NODES_MAX + 1 };
+enum { SEARCH_TAGS_MAX = 4096, SEARCH_HOSTS_SIZE = 1024, SEARCH_NODES_MAX = COMMAND_NODES_MAX + 1 };
 
 struct search_query {
     struct search_text text;
-    uint32_t limit;                                       /* matches */
-    int64_t since_ms, until_ms;                           /* bounds of scheduled_time; 0: none */
-    uint64_t serial;                                      /* of the job; 0: any */
-    uint32_t statuses;                                    /* a bit for each status of a run or host run; 0: any */
-    char node[NODE_TEXT_SIZE], host[HOST_NAME_TEXT_SIZE]; /* "": any */
-    char tags[SEARCH_TAGS_MAX];                           /* texts "key=value" that the job must have */
+    uint32_t limit;                /* matches */
+    int64_t since_ms, until_ms;    /* bounds of scheduled_time; 0: none */
+    uint64_t serial;               /* of the job; 0: any */
+    uint32_t statuses;             /* a bit for each status of a run or host run; 0: any */
+    char node[NODE_TEXT_SIZE];     /* "": any */
+    char hosts[SEARCH_HOSTS_SIZE]; /* texts: patterns, of which one must match */
+    size_t hosts_size;             /* 0: any */
+    char tags[SEARCH_TAGS_MAX];    /* texts "key=value" that the job must have */
     size_t tags_size;
     struct scope scope;
 

@@ -4,7 +4,7 @@
 
 #include "search/search.h"
 
-enum { TARGETS_MAX = SEARCH_PART_OUTPUTS_MAX, KNOWN_JOBS = 256, IN_RECORD = SEARCH_NODES_MAX };
+enum { TARGETS_MAX = SEARCH_PART_OUTPUTS_MAX, KNOWN_JOBS = 256, IN_RECORD = SEARCH_NODES_MAX, ANY_NODE };
 
 /* The meaning of an output that its node does not have. */
 enum absence {
@@ -22,9 +22,10 @@ struct target {
     uint32_t host;   /* serial; 0: none */
     char host_name[HOST_NAME_TEXT_SIZE], node[NODE_TEXT_SIZE];
     uint32_t attempt;
-    uint8_t lane;   /* or IN_RECORD */
-    bool is_newest; /* attempt, whose output the record has or will have */
-    bool is_lost;   /* some of it never reached a node's store */
+    uint8_t lane;    /* or IN_RECORD; or ANY_NODE: the state has forgotten the node, so all are asked */
+    bool is_newest;  /* attempt, whose output the record has or will have */
+    bool is_lost;    /* some of it never reached a node's store */
+    bool is_expired; /* retention has deleted it */
     enum absence absence;
 };
 
@@ -39,7 +40,7 @@ struct lane {
     uint64_t missed; /* outputs, since the failure */
 };
 
-enum gap { GAP_LIMIT, GAP_PER_OUTPUT, GAP_DELETED, GAP_CUT, GAP_ERROR, GAP_COUNT };
+enum gap { GAP_LIMIT, GAP_PER_OUTPUT, GAP_EXPIRED, GAP_DELETED, GAP_CUT, GAP_ERROR, GAP_COUNT };
 
 struct known_job {
     uint64_t serial;
@@ -51,6 +52,7 @@ struct search {
     /* The walk: */
     struct id at;        /* newer runs are done */
     uint32_t after_host; /* not 0: so are the hosts of that run up to this one */
+    bool is_counted;     /* that run, in `runs` */
     bool is_walked;
     struct known_job known[KNOWN_JOBS];
     struct open_run open; /* scratch */
@@ -58,6 +60,8 @@ struct search {
     struct target targets[TARGETS_MAX];
     uint32_t count, current;
     bool has_matched; /* the current target */
+    uint8_t asked;    /* of a current target with ANY_NODE: the lanes before this one are done */
+    bool is_found;    /* one of them had the output */
     struct lane lanes[SEARCH_NODES_MAX + 1];
     struct buffer record; /* scratch */
     /* For the stream: */

@@ -85,10 +85,15 @@ static void write_gap(struct json_writer *w, const struct gap_text *text, const 
 
 void stream_write_end(const struct search *search, struct buffer *out)
 {
-    static const struct gap_text gaps[GAP_COUNT] = {
+    char time[TIME_TEXT_SIZE], kept[TIME_TEXT_SIZE + 96];
+    time_format(search->query.kept_since_ms, time);
+    (void)snprintf(kept, sizeof kept, "The search covers whole outputs back to %s (output.retention). Before that, of ",
+                   time); /* fits */
+    const struct gap_text gaps[GAP_COUNT] = {
         [GAP_LIMIT] = {"limit", "", "The search stopped at its limit of matches; there may be more."},
         [GAP_PER_OUTPUT] = {"per_output", "Further matches of ", " are not shown."},
-        [GAP_DELETED] = {"deleted", "Output was deleted or lost: of ", ONLY_ENDS},
+        [GAP_EXPIRED] = {"retention", kept, ONLY_ENDS},
+        [GAP_DELETED] = {"deleted", "Output was lost, or dropped by a restore: of ", ONLY_ENDS},
         [GAP_CUT] = {"cut", "Output was longer than a node keeps or shows: a part of ", " was not searched."},
         [GAP_ERROR] = {"error", "An error ended the reading of ", "."},
     };

@@ -7,6 +7,7 @@
 #include "job/json_slice.h"
 #include "job/scope.h"
 #include "search/search_internal.h"
+#include "state/hosts/match.h"
 
 enum { PASSED_OVER_MAX = 1024 /* rows in one call */, RUN_TARGETS_MAX = ATTEMPTS_KEPT + 1 };
 _Static_assert(2 * RUN_TARGETS_MAX <= TARGETS_MAX, "a batch holds the attempts of a run");
@@ -85,12 +86,23 @@ enum status target_read_record(struct search *search, struct state_view *view, c
 
 /* --- the attempts of one run --- */
 
+static bool wants_status(const struct search_query *query, unsigned status)
+{
+    return query->statuses == 0 || (query->statuses >> status & 1) != 0;
+}
+
+static bool wants_host(const struct search_query *query, const struct target *target)
+{
+    return query->hosts_size == 0 ||
+           (target->host != 0 &&
+            host_patterns_match((struct bytes){query->hosts, query->hosts_size}, target->host_name));
+}
+
 static void add(struct search *search, const struct target *target)
 {
     const struct search_query *query = &search->query;
-    if ((query->statuses == 0 || (query->statuses >> target->status & 1) != 0) &&
-        (query->node[0] == '\0' || strcmp(query->node, target->node) == 0) &&
-        (query->host[0] == '\0' || strcmp(query->host, target->host_name) == 0) && search->count < TARGETS_MAX)
+    if (wants_status(query, target->status) && (query->node[0] == '\0' || strcmp(query->node, target->node) == 0) &&
+        wants_host(query, target) && search->count < TARGETS_MAX)
         search->targets[search->count++] = *target;
 }
 
@@ -161,6 +173,18 @@ static bool take_host_run(void *arg, const struct host_run *run)
     return false;
 }
 
+/* The state does not know the node of a packed host run. With a node in the query, only what that one has counts. */
+static void place_packed(const struct search_query *query, struct target *target)
+{
+    if (query->node[0] == '\0') {
+        target->lane = ANY_NODE;
+        return;
+    }
+    memcpy(target->node, query->node, sizeof target->node);
+    target->is_newest = false;
+    target->absence = ABSENCE_EMPTY;
+}
+
 /* The state knows the node of a host's newest attempt, which is also asked for the earlier ones. */
 static enum status add_host_run(struct search *search, struct state_view *view, struct target *target,
                                 struct host_run *run, struct error *err)
@@ -178,6 +202,8 @@ static enum status add_host_run(struct search *search, struct state_view *view, 
     const enum status status = target_read_record(search, view, target, NULL, &is_whole, err);
     target->lane = is_whole ? IN_RECORD : 0;
     target->absence = status == STATUS_OK || run->is_packed ? ABSENCE_DELETED : ABSENCE_EMPTY;
+    if (run->is_packed && !is_whole)
+        place_packed(&search->query, target);
     for (uint32_t i = 0; i < ATTEMPTS_KEPT && target->attempt > 0; i++, target->attempt--) {
         add(search, target);
         target->lane = 0;
@@ -269,8 +295,14 @@ static enum status add_run(struct search *search, struct state_view *view, bool 
         search->after_host = 0;
         return STATUS_OK;
     }
-    search->runs += search->after_host == 0;
-    return is_on_hosts ? add_hosts(search, view, &target, err) : STATUS_OK;
+    const struct search_query *query = &search->query;
+    const bool was_counted = search->after_host != 0 && search->is_counted;
+    if (is_on_hosts)
+        status = add_hosts(search, view, &target, err);
+    search->is_counted = was_counted || search->count > before ||
+                         (query->node[0] == '\0' && query->hosts_size == 0 && wants_status(query, row.status));
+    search->runs += search->is_counted && !was_counted;
+    return status;
 }
 
 struct next_run {

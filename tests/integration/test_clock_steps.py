@@ -81,6 +81,17 @@ class ClockSteps(TestCase):
         self.assertEqual(len(self.steps()), 1, self.steps())
         self.assertIn(f"jobs={1 + runs_of_fixed}", self.steps()[0])
 
+    def test_search_says_how_far_back_retention_keeps_output(self):
+        self.create("long", "@manually", "seq 40000")
+        self.node.ended(self.node.trigger("long")["id"])
+        self.assertEqual(self.node.stop(), 0)
+        (self.node.data_dir / "local").rename(self.node.work / "away")  # as the next pass of retention would
+        self.set_clock(8 * 86400)
+        self.node.start()
+        answer = self.node.get("/api/v1/search?q=20000").body.decode()
+        self.assertRegex(answer, r'"reason":"retention".*whole outputs back to 20.*of 1 output,')
+        self.assertNotIn("lost", answer)
+
     def test_an_hour(self):
         self.step_back(HOUR_S, runs_of_fixed=1)
 

@@ -78,7 +78,7 @@ class SearchTest(TestCase):
         self.assertEqual(gaps(self.node, "row", job="long", per_output=2), [("per_output", None, 2)])
         self.assertEqual(found(self.node, "x" * SEARCH_TEXT_MAX, job="long"), [])
         for query in ("", "q=", "q=a%0Ab", "q=%FF", "q=" + "x" * (SEARCH_TEXT_MAX + 1), f"q=a&limit={SEARCH_MATCHES_MAX + 1}", "q=a&status=gone",
-                      "q=a&jbo=b"):
+                      "q=a&jbo=b", "q=a&status=failed&status=lost", "q=a&job=long&job=a-short", "q=a&host=a/b", "q=a&host=" + "a," * 512):
             self.problem(self.node.get(f"/api/v1/search?{query}"), 400, "MALFORMED")
 
     def test_slow_readers_hold_their_places_until_they_leave(self):
@@ -132,6 +132,9 @@ class SearchTest(TestCase):
         self.assertEqual(found(self.node, "I am web", "job_name", "host", "status", "line"),
                          [("one", "web-1", "success", 1), ("all", "web-1", "success", 1), ("all", "web-2", "failed", 40001)])
         self.assertEqual(found(self.node, "I am", "text", host="web-2"), [("I am web-2",)])
+        self.assertEqual([search(self.node, "I am", host=hosts)[1]["runs"] for hosts in ("web-*", "db-1,web-2", "web1")], [2, 1, 0])
+        self.assertEqual(ctl(self.node, "I am", "--host", "w*-2", "--host", "db-1", "-o", "json")[1].count("\n"), 1)
+        self.assertEqual(ctl(self.node, "absent", "--host", "web-2", "--node", "node-1"), (5, "", "chronosctl: no match in the output of 1 run\n"))
         self.assertEqual(gaps(self.node, "I am", job="all") + gaps(self.node, "I am", job="one"), [])
 
     def test_chronosctl(self):
@@ -144,6 +147,10 @@ class SearchTest(TestCase):
         self.assertIn("Raise --limit", err)
         self.assertEqual(ctl(self.node, "absent", "--job", "long"), (5, "", "chronosctl: no match in the output of 1 run\n"))
         self.assertIn("there is no job", ctl(self.node, "a", "--job", "none")[2])
+        self.assertRegex(ctl(self.node, "a", "--host", "web1")[2], 'of 0 runs\n.*no host matches "web1"')
+        self.assertRegex(ctl(self.node, "a", "--node", "n9")[2], 'of 0 runs\n.*no node "n9"')
+        self.assertEqual(ctl(self.node, "Disk full", "--status", "failed", "--status", "timeout", "-o", "name")[:2], (0, self.long["id"] + "\n"))
+        self.assertIn("takes one --job", ctl(self.node, "a", "-j", "long", "-j", "a-short")[2])
 
 
 class ClusterTest(TestCase):
@@ -168,6 +175,26 @@ class ClusterTest(TestCase):
             code, _, err = ctl(asked, "absent")
             self.assertEqual(code, 1)
             self.assertIn(f"Node {away.name} did not answer", err)
+
+    def test_older_runs_on_all_hosts_are_the_same_on_every_node(self):
+        with Cluster(extra=LISTENS) as cluster, Fleet(cluster.leader()) as fleet:
+            fleet.add("web-1")
+            fleet.job("all", command="seq 2000; echo NEEDLE; seq 2000")
+            runs = [fleet.run("all")["id"] for _ in range(4)]
+            oldest = f"/api/v1/executions/{runs[0]}"
+            for node in cluster.nodes:
+                wait_for(lambda: [one["exit_code"] for one in node.get(f"{oldest}/hosts").json.get("hosts", [])] == [None], "the run to shrink")
+                wait_for(lambda: found(node, "NEEDLE", "execution_id", "line") == [(one, 2001) for one in reversed(runs)], "all matches")
+                self.assertEqual(gaps(node, "NEEDLE"), [])
+                for query in ("", "&follow=true"):
+                    self.assertIn(b"2000\nNEEDLE\n1\n", node.get(f"{oldest}/output?host=web-1{query}").body)
+            (keeper,), = found(cluster.nodes[0], "NEEDLE", "node", limit=1)
+            away, asked = (node for node in cluster.nodes if node.name != keeper)
+            away.kill9()
+            self.assertEqual((len(found(asked, "NEEDLE")), gaps(asked, "NEEDLE")), (4, []))
+            self.assertEqual(len(found(asked, "NEEDLE", node=keeper)), 4)
+            for query in ("", "&follow=true"):
+                self.assertIn(b"NEEDLE", asked.get(f"{oldest}/output?host=web-1{query}").body)
 
     def test_older_members_are_not_asked(self):
         cluster = Cluster(2)

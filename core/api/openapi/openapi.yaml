@@ -492,7 +492,7 @@ routes:
       job: text - id or name
       tag.KEY: map of text - value of a current tag of the job
       node: text
-      host: text
+      host: text - names or patterns, with commas
       status: text - several with commas
       limit: integer 1..SEARCH_MATCHES_MAX - matches; default 200
       per_output: integer 1..SEARCH_MATCHES_MAX - matches of one attempt
@@ -2329,7 +2329,7 @@ types:
     gaps: list of SearchGap - what was not searched
     complete: boolean
   SearchGap:
-    reason: limit|per_output|deleted|cut|error|node_away|upgrade
+    reason: limit|per_output|retention|deleted|cut|error|node_away|upgrade
     node: text or null
     outputs: integer 0..
     message: text

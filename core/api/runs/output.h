@@ -19,6 +19,8 @@ struct reading {
     bool can_move;          /* the attempt has a handle, so another node may continue its output */
     bool is_copy_stale;     /* output on this node is from before a takeover */
     bool is_in_record;      /* the record has the complete output, byte for byte */
+    bool is_unplaced;       /* the state has forgotten the node, so `node` names one member after the other */
+    struct error missed;    /* with is_unplaced: why a member did not answer; code OK: all have so far */
     uint64_t offset, limit;
     struct buffer record; /* of a finished run: the output in its record */
     struct buffer out;    /* the answer */
@@ -38,6 +40,8 @@ void reading_deinit(struct reading *reading);
 must_use enum status output_find(struct api *api, struct reading *reading, struct error *err);
 /* OK: the piece is in `out`. NOT_FOUND: ask `node` for next_range(). */
 must_use enum status output_read_here(struct api *api, struct reading *reading, struct error *err);
+/* With is_unplaced: sets `node` to the other member whose name follows it. False: there is none. */
+bool output_next_node(struct api *api, struct reading *reading);
 /* OK: `marks` has what this node knows. NOT_FOUND: ask `node` for output_marks_range(). */
 must_use enum status output_read_marks(struct api *api, struct reading *reading);
 struct output_range output_marks_range(const struct reading *reading);

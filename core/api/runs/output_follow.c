@@ -33,8 +33,10 @@ struct follower {
     uint64_t at;
     bool has_sent; /* bytes of this attempt or an earlier one */
     struct reading reading;
-    bool is_asking;     /* another node */
-    uint64_t failed_ms; /* since when the output cannot be read; 0: it can */
+    char passed[NODE_TEXT_SIZE]; /* of an unplaced output: the members up to this one have not given it */
+    bool has_missed;             /* one of them did not answer */
+    bool is_asking;              /* another node */
+    uint64_t failed_ms;          /* since when the output cannot be read; 0: it can */
 };
 
 struct followers {
@@ -120,6 +122,16 @@ static bool take_piece(struct follower *follower)
 
 static void arm(struct followers *all, uint64_t delay_ms);
 
+/* True: the output is unplaced, and the next look asks the next member. */
+static bool pass_node(struct follower *follower, enum status status)
+{
+    if (status == STATUS_OK || !follower->reading.is_unplaced)
+        return false;
+    memcpy(follower->passed, follower->reading.node, sizeof follower->passed);
+    follower->has_missed |= status != STATUS_NOT_FOUND;
+    return true;
+}
+
 static void on_piece(void *arg, uint64_t number, const struct outcome *outcome)
 {
     struct followers *all = arg;
@@ -130,6 +142,10 @@ static void on_piece(void *arg, uint64_t number, const struct outcome *outcome)
         return; /* the client has disconnected */
     struct reading *reading = &follower->reading;
     follower->is_asking = false;
+    if (pass_node(follower, outcome->status)) {
+        arm(all, 0);
+        return;
+    }
     buffer_clear(&reading->out);
     if (outcome->status == STATUS_OK) {
         buffer_append(&reading->out, outcome->output->piece.data, outcome->output->piece.size);
@@ -184,8 +200,15 @@ static bool look(struct follower *follower)
         end(follower); /* retention has deleted the run */
         return false;
     }
+    if (reading->is_unplaced)
+        memcpy(reading->node, follower->passed, sizeof reading->node);
     if (status == STATUS_OK)
         status = output_read_here(api, reading, &err);
+    if (status == STATUS_OK && follower->has_missed) { /* the record must not stand in for a member that is away */
+        follower->passed[0] = '\0';
+        follower->has_missed = false;
+        status = STATUS_OUTPUT_UNAVAILABLE;
+    }
     if (status == STATUS_OK)
         return take_piece(follower);
     if (status == STATUS_NOT_FOUND) {
@@ -193,6 +216,8 @@ static bool look(struct follower *follower)
         struct waiter waiter = {on_piece, follower->all, follower->number};
         status = cluster_ask_output(api->config.cluster, reading->node, &range, waiter, &err);
         follower->is_asking = status == STATUS_OK;
+        if (pass_node(follower, status))
+            return true;
     }
     if (status == STATUS_NOT_FOUND) {
         output_take_record(reading);

@@ -158,11 +158,29 @@ static void on_marks(struct operation *operation, const struct outcome *outcome)
     operation_end(operation);
 }
 
-/* That node has no output: use the record. */
+/* No node has given the output: use the record, unless one that may have it did not answer. */
 static void fall_back(struct operation *operation)
 {
-    output_take_record(operation->data);
+    struct reading *reading = operation->data;
+    const struct error missed = reading->missed;
+    if (missed.code != STATUS_OK) {
+        operation_refuse(operation, &missed);
+        return;
+    }
+    output_take_record(reading);
     finish(operation);
+}
+
+/* The node has not given the output. True: another one is to be asked; otherwise the request is answered. */
+static bool pass_node(struct operation *operation, const struct error *failure)
+{
+    struct reading *reading = operation->data;
+    if (failure != NULL)
+        reading->missed = *failure;
+    if (output_next_node(operation->api, reading))
+        return true;
+    fall_back(operation);
+    return false;
 }
 
 static void ask_next(struct operation *operation)
@@ -171,12 +189,11 @@ static void ask_next(struct operation *operation)
     struct reading *reading = operation->data;
     struct error err;
     struct output_range range = output_next_range(reading);
-    enum status status = cluster_ask_output(api->config.cluster, reading->node, &range,
-                                            (struct waiter){operation_outcome, api, operation_token(operation)}, &err);
-    if (status == STATUS_NOT_FOUND)
-        fall_back(operation);
-    else if (status != STATUS_OK)
-        operation_refuse(operation, &err);
+    const struct waiter waiter = {operation_outcome, api, operation_token(operation)};
+    enum status status;
+    do
+        status = cluster_ask_output(api->config.cluster, reading->node, &range, waiter, &err);
+    while (status != STATUS_OK && pass_node(operation, status == STATUS_NOT_FOUND ? NULL : &err));
 }
 
 static void on_piece(struct operation *operation, const struct outcome *outcome)
@@ -188,12 +205,9 @@ static void on_piece(struct operation *operation, const struct outcome *outcome)
         on_marks(operation, outcome);
         return;
     }
-    if (outcome->status == STATUS_NOT_FOUND) {
-        fall_back(operation);
-        return;
-    }
-    if (operation_check(outcome, "", &err) != STATUS_OK) {
-        operation_refuse(operation, &err);
+    if (outcome->status == STATUS_NOT_FOUND || operation_check(outcome, "", &err) != STATUS_OK) {
+        if (pass_node(operation, outcome->status == STATUS_NOT_FOUND ? NULL : &err))
+            ask_next(operation);
         return;
     }
     uint32_t asked = output_next_range(reading).size_max;

@@ -126,6 +126,7 @@ static enum status describe_named_host(struct state_view *view, struct reading *
     reading->stored = host_output_id(&reading->execution, run.host);
     note_node(reading, run.node);
     reading->is_open = reading->is_open && run.phase != HOST_ENDED;
+    reading->is_unplaced = run.is_packed && run.outcome != RUN_SKIPPED;
     reading->newest = run.is_packed ? 1 : run.attempt;
     if (reading->attempt == 0)
         reading->attempt = reading->newest;
@@ -203,6 +204,37 @@ void output_take_record(struct reading *reading)
                   (size_t)(left < reading->limit ? left : reading->limit));
 }
 
+struct node_search {
+    const char *own;
+    struct reading *reading;
+    bool is_found;
+};
+
+static bool take_next_node(void *arg, struct bytes key, struct bytes row)
+{
+    struct node_search *search = arg;
+    char name[NODE_TEXT_SIZE];
+    (void)row;
+    (void)snprintf(name, sizeof name, "%.*s", (int)key.size, (const char *)key.data); /* names fit */
+    search->is_found = strcmp(name, search->reading->node) > 0 && strcmp(name, search->own) != 0;
+    if (search->is_found)
+        note_node(search->reading, name);
+    return !search->is_found;
+}
+
+bool output_next_node(struct api *api, struct reading *reading)
+{
+    struct node_search search = {cluster_node_id(api->config.cluster), reading, false};
+    struct state_view view;
+    struct error ignored; /* the record then counts */
+    if (!reading->is_unplaced || state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
+        return false;
+    const enum status status =
+        state_walk_table(&view, STATE_NODES, (struct bytes){NULL, 0}, false, take_next_node, &search, &ignored);
+    state_view_end(&view);
+    return status == STATUS_OK && search.is_found;
+}
+
 enum status output_read_here(struct api *api, struct reading *reading, struct error *err)
 {
     enum status status = STATUS_NOT_FOUND;
@@ -212,7 +244,7 @@ enum status output_read_here(struct api *api, struct reading *reading, struct er
     reading->is_complete &= !reading->can_move;
     if (status != STATUS_NOT_FOUND)
         return status;
-    if (is_elsewhere(api, reading) && !reading->is_in_record)
+    if (!reading->is_in_record && (reading->is_unplaced ? output_next_node(api, reading) : is_elsewhere(api, reading)))
         return STATUS_NOT_FOUND;
     output_take_record(reading);
     return STATUS_OK;

@@ -5,6 +5,7 @@
 
 #include "api/search/search.h"
 #include "hub/hub.h"
+#include "state/hosts/match.h"
 
 static enum status parse_text(const struct http_request *request, struct search_text *text, struct error *err)
 {
@@ -31,6 +32,19 @@ static enum status parse_statuses(const struct http_request *request, uint32_t *
             return error_set(err, STATUS_MALFORMED,
                              "query parameter status is a list of statuses of runs, such as failed,timeout");
         *ret |= 1u << found;
+    }
+    return status;
+}
+
+static enum status parse_hosts(const struct http_request *request, struct search_query *query, struct error *err)
+{
+    char list[sizeof query->hosts], *rest = list;
+    const enum status status = query_text(request, "host", list, sizeof list, err);
+    for (char *word; status == STATUS_OK && (word = strtok_r(rest, ",", &rest)) != NULL;) {
+        if (!host_pattern_is_valid(word))
+            return error_set(err, STATUS_MALFORMED, "query parameter host has names or patterns, such as db-1,web-*");
+        memcpy(query->hosts + query->hosts_size, word, strlen(word) + 1);
+        query->hosts_size += strlen(word) + 1;
     }
     return status;
 }
@@ -78,7 +92,7 @@ static enum status parse_scalars(const struct http_request *request, struct sear
     int64_t limit = SEARCH_MATCHES_DEFAULT, per_output = 0;
     enum status status = query_text(request, "node", query->node, sizeof query->node, err);
     if (status == STATUS_OK)
-        status = query_text(request, "host", query->host, sizeof query->host, err);
+        status = parse_hosts(request, query, err);
     if (status == STATUS_OK)
         (void)query_time(request, "since", &query->since_ms, &status, err);
     if (status == STATUS_OK)
@@ -94,6 +108,22 @@ static enum status parse_scalars(const struct http_request *request, struct sear
     return status;
 }
 
+/* Only the first would count. */
+static enum status refuse_repeats(const struct http_request *request, struct error *err)
+{
+    static const char *const once[] = {"job", "node", "host", "status"};
+    char name[8], value[1];
+    enum status parsed; /* of the value, which is not wanted */
+    for (size_t i = 0; i < sizeof once / sizeof *once; i++) {
+        unsigned count = 0;
+        for (size_t cursor = 0; http_query_next(request, &cursor, name, sizeof name, value, sizeof value, &parsed);)
+            count += strncmp(name, once[i], sizeof name) == 0;
+        if (count > 1)
+            return error_set(err, STATUS_MALFORMED, "query parameter %s is given more than once", once[i]);
+    }
+    return STATUS_OK;
+}
+
 enum status search_query_parse(struct api *api, const struct http_request *request, struct search_query *ret,
                                struct error *err)
 {
@@ -106,6 +136,8 @@ enum status search_query_parse(struct api *api, const struct http_request *reque
                                  .kept_since_ms = clock->wall_ms(clock->arg) - api->config.config->output.retention_ms,
                                  .host_output_id = host_output_id};
     enum status status = query_check(request, known, err);
+    if (status == STATUS_OK)
+        status = refuse_repeats(request, err);
     if (status == STATUS_OK)
         status = parse_text(request, &ret->text, err);
     if (status == STATUS_OK)

@@ -273,7 +273,10 @@ static int check_what_was_read(struct invocation *invocation, const struct follo
         complain(NULL, "there is no attempt %" PRId64 ": the newest is %" PRId64, following->attempt, newest);
         code = EXIT_CODE_REFUSED;
     } else if (is_newest && written > following->offset) {
-        complain(NULL, "not all of its %" PRId64 " bytes were kept (output.captured_bytes, output.retention)", written);
+        complain(NULL,
+                 "not all of its %" PRId64
+                 " bytes were kept (output.captured_bytes, output.retention, a restore, or a lost node)",
+                 written);
     }
     if (code == EXIT_CODE_OK && !run_is_id(invocation->arguments.operands[0])) {
         buffer_append_string(&invocation->out, following->is_in_line && invocation->out_is_terminal ? "\n" : "");

@@ -9,6 +9,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 
@@ -159,10 +160,48 @@ static int conclude(const cJSON *end)
     return has_matches ? EXIT_CODE_OK : has_failed ? EXIT_CODE_REFUSED : EXIT_CODE_NOT_FOUND;
 }
 
+/* The list at `path` has a row with this id (NULL: any row), or cannot be read. Frees the path. */
+static bool is_listed(struct invocation *invocation, struct buffer *path, const char *member, const char *name)
+{
+    cJSON *list = NULL;
+    const cJSON *row;
+    bool is_found = path->failed != STATUS_OK ||
+                    rest_list(invocation, path->data, member, name == NULL ? 1 : 0, &list) != EXIT_CODE_OK;
+    cJSON_ArrayForEach(row, cJSON_GetObjectItemCaseSensitive(list, member))
+        is_found |= name == NULL || member_is(row, "id", name);
+    cJSON_Delete(list);
+    buffer_deinit(path);
+    return is_found;
+}
+
+/* A host or node that was removed may have runs, so the names are checked only after a search without a match. */
+static void name_unknown_places(struct invocation *invocation)
+{
+    const char *node = arguments_text(&invocation->arguments, "node"), *host;
+    struct buffer path;
+    for (size_t cursor = 0; (host = arguments_next(&invocation->arguments, "host", &cursor)) != NULL;) {
+        api_path(&path, "hosts", NULL, NULL);
+        query_append(&path, "name", host);
+        if (!is_listed(invocation, &path, "hosts", NULL))
+            complain(NULL, "no host matches \"%s\"; chronosctl host list shows all", host);
+    }
+    if (node == NULL)
+        return;
+    api_path(&path, "cluster/nodes", NULL, NULL);
+    if (!is_listed(invocation, &path, "nodes", node))
+        complain(NULL, "the cluster has no node \"%s\"", node);
+}
+
+static bool is_repeated(const struct arguments *arguments, const char *name)
+{
+    size_t cursor = 0;
+    return arguments_next(arguments, name, &cursor) != NULL && arguments_next(arguments, name, &cursor) != NULL;
+}
+
 static int search_path(struct invocation *invocation, struct buffer *path)
 {
-    static const char *const same[][2] = {{"job", "job"},       {"host", "host"},   {"node", "node"},
-                                          {"status", "status"}, {"limit", "limit"}, {"max-count", "per_output"}};
+    static const char *const same[][2] = {
+        {"job", "job"}, {"node", "node"}, {"limit", "limit"}, {"max-count", "per_output"}};
     const struct arguments *arguments = &invocation->arguments;
     int64_t since_ms = INT64_MIN, until_ms = INT64_MAX;
     api_path(path, "search", NULL, NULL);
@@ -170,6 +209,10 @@ static int search_path(struct invocation *invocation, struct buffer *path)
     for (size_t i = 0; i < sizeof same / sizeof *same; i++)
         if (arguments_has(arguments, same[i][0]))
             query_append(path, same[i][1], arguments_text(arguments, same[i][0]));
+    selection_query(arguments, "host", "host", path);
+    selection_query(arguments, "status", "status", path);
+    if (is_repeated(arguments, "job") || is_repeated(arguments, "node"))
+        return complain_usage("search takes one --job and one --node; --tag selects several jobs");
     if (arguments_switch(arguments, "ignore-case", false))
         query_append(path, "ignore_case", "true");
     int code = append_tag_filters(invocation, path);
@@ -196,6 +239,8 @@ static int run_search(struct invocation *invocation)
     if (code == EXIT_CODE_OK) {
         response_deinit(&response);
         code = printer.code != EXIT_CODE_OK ? printer.code : conclude(printer.end);
+        if (code == EXIT_CODE_NOT_FOUND)
+            name_unknown_places(invocation);
     }
     cJSON_Delete(printer.end);
     buffer_deinit(&printer.unread);
@@ -210,9 +255,9 @@ static const struct flag search_flags[] = {
     {"until", 0, FLAG_TEXT, "TIME", "runs due before this time"},
     {"job", 'j', FLAG_TEXT, "JOB", "only runs of this job"},
     {"tag", 0, FLAG_LIST, "KEY=VALUE", "only jobs with this tag; repeat it for several"},
-    {"host", 0, FLAG_TEXT, "HOST", "only output of this host"},
+    {"host", 0, FLAG_LIST, "PATTERNS", "only output of these hosts, such as db-1,web-*"},
     {"node", 0, FLAG_TEXT, "NODE", "only attempts of this node"},
-    {"status", 0, FLAG_TEXT, "STATUS[,STATUS...]", "only runs with one of these statuses"},
+    {"status", 0, FLAG_LIST, "STATUS[,STATUS...]", "only runs with one of these statuses"},
     {"limit", 0, FLAG_NUMBER, "N", "stop after N matches (default 200)"},
     {"max-count", 'm', FLAG_NUMBER, "N", "show at most N matches of each output"},
     END_OF_FLAGS,
