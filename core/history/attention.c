@@ -60,13 +60,26 @@ static enum status look_back(struct state_view *view, uint64_t serial, struct fi
 
 /* --- writing --- */
 
-/* The last line of the output that is not blank. The answer to a request says less than its status. */
+static bool is_string(struct bytes json)
+{
+    return json.size > 0 && *(const char *)json.data == '"';
+}
+
+/* The JSON string that says best why a run failed. The answer to a request says less than its status. */
+static struct bytes evidence_of(struct bytes run)
+{
+    const struct bytes cause = json_member_text(run, "cause"), error = json_member_text(run, "error");
+    if (is_string(cause) && is_string(error))
+        return error;
+    return json_member_text(run, "status_code").data == NULL ? json_member_text(run, "output")
+                                                             : (struct bytes){NULL, 0};
+}
+
+/* The last line of the evidence that is not blank. */
 static void write_last_line(struct json_writer *w, struct bytes run)
 {
-    struct bytes output = json_member_text(run, "output");
-    cJSON *text = json_member_text(run, "status_code").data == NULL && output.size > 0
-                      ? cJSON_ParseWithLength(output.data, output.size)
-                      : NULL;
+    const struct bytes evidence = evidence_of(run);
+    cJSON *text = evidence.size > 0 ? cJSON_ParseWithLength(evidence.data, evidence.size) : NULL;
     struct bytes line = text_last_lines(cJSON_IsString(text) ? text->valuestring : "", 1, SIZE_MAX);
     json_key(w, "last_error");
     if (line.size > 0)

@@ -19,13 +19,13 @@ UP, DOWN, RIGHT, HOME, END, ESC = "\x1b[A", "\x1b[B", "\x1bOC", "\x1b[1~", "\x1b
 
 
 class Session:
-    """chronosctl with a pseudo-terminal of 30 lines and 100 columns, or with a pipe."""
+    """chronosctl with a pseudo-terminal of 30 lines and `columns`, or with a pipe."""
 
-    def __init__(self, case, *words, has_terminal=True):
+    def __init__(self, case, *words, has_terminal=True, columns=100):
         self.case, self.written = case, b""
         self.fd, self.other = pty.openpty() if has_terminal else os.pipe()
         if has_terminal:
-            fcntl.ioctl(self.fd, termios.TIOCSWINSZ, struct.pack("HHHH", 30, 100, 0, 0))
+            fcntl.ioctl(self.fd, termios.TIOCSWINSZ, struct.pack("HHHH", 30, columns, 0, 0))
         environment = {"TERM": "xterm", **{k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")}}
         self.process = subprocess.Popen([CTL, "-s", case.server, *words], stdin=self.other if has_terminal else subprocess.DEVNULL,
                                         stdout=self.other, env=environment)
@@ -169,6 +169,14 @@ class Daily(CtlCase):
         self.assertTrue(self.on_a_terminal("job", "logs", "paint", "--no-color").startswith(b"red\r\nstill seen\r\n"))
         wait_for(lambda: " still seen\n" in self.out("status"), "the last line")
 
+    def test_logs_name_a_backfill_and_a_replay(self):
+        self.create("old", schedule="0 0 1 1 *")
+        self.ctl("job", "backfill", "old", "--from", "2025-12-30", "--to", "2026-01-03")
+        run = wait_for(lambda: self.names("run", "list", "old", "--status", "success"), "the backfill")[0]
+        self.assertIn(f"{run} (backfill, due 2026-01-01T00:00:00Z) started", self.ctl("job", "logs", "old")[1])
+        self.ctl("run", "replay", run, "--wait")
+        self.assertIn("(replay, due 2026-01-01T00:00:00Z) started", self.ctl("job", "logs", "old")[1])
+
     def test_watch(self):
         self.assertIn("--watch is for commands that show", self.err("job", "trigger", "x", "--watch", code=USAGE))
         self.err("job", "get", "watched", "--watch", code=NOT_FOUND)
@@ -183,6 +191,9 @@ class Daily(CtlCase):
         release("")
         self.create("other")
         terminal.shows("watched .* success")
+        narrow = Session(self, "run", "list", "watched", "--watch", columns=80)
+        narrow.shows("^JOB .* RESULT\nwatched .* exit 0$")
+        narrow.quit()
         pipe.until(lambda: pipe.written == b"watched\n\nother\nwatched\n")
         self.node.delete("/api/v1/jobs/watched")
         terminal.shows("chronosctl: .*watched")

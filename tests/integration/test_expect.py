@@ -96,6 +96,15 @@ class Expect(CtlCase):
                                     expect={"min_duration": "20ms", "output_contains": "saved", "output_lacks": "ERROR"})
                 self.assertEqual((run["status"], run.get("cause")), ("success", None))
 
+    def test_the_overview_gives_the_rule_and_not_the_output(self):
+        for place, fields in PLACES.items():
+            self.run_once(f"told-{place}", "echo all is well", expect={"output_contains": "saved"}, **fields)
+            self.assertEqual(self.node.get(f"/api/v1/jobs/told-{place}/attention").json["attention"]["last_error"], MISSING)
+        for job in self.node.get("/api/v1/jobs").json["jobs"]:  # status shows only 10
+            if not job["name"].startswith("told-"):
+                self.node.delete(f"/api/v1/jobs/{job['id']}?cancel=true")
+        self.assertRegex(self.out("status"), 'told-node .* the output does not contain "saved"')
+
     def test_output_that_is_not_kept_counts(self):
         half = f"head -c {6 * MIB} /dev/zero | tr '\\0' ."
         for place, fields in PLACES.items():

@@ -2203,7 +2203,7 @@ types:
     since: time or null - the first failure in a row, the first missed time, or the start of a slow run
     count: integer - runs that failed in a row, or missed times
     execution: any - the Execution that shows it, without its output; or null
-    last_error: text or null - the last line that the run has written
+    last_error: text or null - the error of a run that has a cause, else its last line of output
     running_again: ExecutionId or null
     changed_before: JobVersion or null - a change within a day before the first failure
     detail?: no_node|no_leader - why a due time was missed; with no_node its run was skipped and has the reason

@@ -15,11 +15,14 @@
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/steps.h"
+#include "ctl/terminal/screen.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "ctl/client/newest_run.h"
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/output.h"
+
+enum { COLUMNS_WITH_IDS = 100 };
 
 enum { LIST_DEFAULT = 50, BODY_MAX = 1 << 20, POLL_FIRST_MS = 100, POLL_LAST_MS = 1000, MUCH_LATER_MS = 600000 };
 
@@ -237,10 +240,10 @@ static void add_scheduled_cell(struct invocation *invocation, struct table *tabl
     table_cellf(table, CELL_PLAIN, strcmp(due, began) != 0 ? "%s, began %s" : "%s%.0s", due, began);
 }
 
+/* The cells after the ID. */
 static void add_execution_row(struct invocation *invocation, struct table *table, const cJSON *execution, bool wide)
 {
     const char *status = member_string(execution, "status");
-    table_cell(table, CELL_PLAIN, member_string(execution, "id"));
     table_cell(table, CELL_PLAIN, member_string(execution, "job_name"));
     add_scheduled_cell(invocation, table, execution, wide);
     const char *key = member_string(cJSON_GetObjectItemCaseSensitive(execution, "call"), "key");
@@ -261,6 +264,16 @@ static void add_execution_row(struct invocation *invocation, struct table *table
     add_result_cell(table, execution);
 }
 
+/* The screen of --watch cuts long lines. An ID takes 33 columns, and the other cells say more. */
+static bool lacks_room_for_ids(const struct invocation *invocation)
+{
+    unsigned rows, columns;
+    if (!invocation->is_captured || !invocation->out_is_terminal)
+        return false;
+    screen_measure(&rows, &columns);
+    return columns < COLUMNS_WITH_IDS;
+}
+
 int show_executions(struct invocation *invocation, const cJSON *rows)
 {
     static const char *const columns[] = {"ID", "JOB", "SCHEDULED", "TRIGGER", "STATUS", "DURATION", "RESULT", NULL};
@@ -269,10 +282,14 @@ int show_executions(struct invocation *invocation, const cJSON *rows)
     bool wide = arguments_has(&invocation->arguments, "wide");
     struct table table;
     const cJSON *row;
-    table_init(&table, wide ? wide_columns : columns);
+    const bool has_ids = wide || !lacks_room_for_ids(invocation);
+    table_init(&table, wide ? wide_columns : has_ids ? columns : columns + 1);
     table.cell_width_max = wide ? 0 : 60;
-    cJSON_ArrayForEach(row, rows)
+    cJSON_ArrayForEach(row, rows) {
+        if (has_ids)
+            table_cell(&table, CELL_PLAIN, member_string(row, "id"));
         add_execution_row(invocation, &table, row, wide);
+    }
     return invocation_table(invocation, &table);
 }
 
@@ -471,6 +488,8 @@ int show_execution_done(struct invocation *invocation, const cJSON *execution, c
         buffer_appendf(&line, " (%s)", reason);
     if (error != NULL)
         append_run_error(error, status != NULL ? status : "?", &line);
+    if (member_string(execution, "unusual") != NULL)
+        buffer_appendf(&line, ", but unusual: %s", member_string(execution, "unusual"));
     if (error == NULL && member_int(rollout_counts(execution), "total", 0) > 0) {
         buffer_append_string(&line, ", ");
         rollout_append_counts(rollout_counts(execution), &line);

@@ -237,6 +237,9 @@ static void say_which_run(const struct invocation *invocation, const char *id, c
     status = status != NULL ? status : "?";
     buffer_init(&line, CELL_TEXT_MAX);
     buffer_appendf(&line, "run %s", id);
+    if ((member_is(run, "trigger", "backfill") || member_is(run, "trigger", "replay")) &&
+        member_string(run, "scheduled_time") != NULL)
+        buffer_appendf(&line, " (%s, due %.19sZ)", member_string(run, "trigger"), member_string(run, "scheduled_time"));
     if (member_time(run, "started_at", &at_ms)) {
         show_relative(at_ms, invocation->now_ms, when);
         buffer_appendf(&line, " started %s", when);
