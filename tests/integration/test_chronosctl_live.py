@@ -177,6 +177,12 @@ class Daily(CtlCase):
         self.ctl("run", "replay", run, "--wait")
         self.assertIn("(replay, due 2026-01-01T00:00:00Z) started", self.ctl("job", "logs", "old")[1])
 
+    def test_rounds_and_trends_have_the_figures_of_the_run(self):
+        self.create("small", "sleep 0.02; seq 3")
+        run = self.node.ended(self.node.trigger("small")["id"])
+        self.assertEqual(self.node.get(f"/api/v1/rounds/{run['id']}").json["steps"][0]["duration_ms"], run["duration_ms"])
+        self.assertIn(" 6 B ", self.out("job", "trends", "small"))
+
     def test_watch(self):
         self.assertIn("--watch is for commands that show", self.err("job", "trigger", "x", "--watch", code=USAGE))
         self.err("job", "get", "watched", "--watch", code=NOT_FOUND)

@@ -3,7 +3,9 @@
 
 #include <stdio.h>
 
+#include "base/clock.h"
 #include "base/value_reference.h"
+#include "job/json_slice.h"
 #include "job/scope.h"
 #include "state/rows/members.h"
 #include "state/selection.h"
@@ -109,12 +111,14 @@ static enum status begin_round(struct round_reader *r, struct json_writer *w)
 }
 
 static struct shown_job begin_step(struct round_reader *r, uint64_t serial, const struct shown_step *step,
-                                   struct json_writer *w)
+                                   int64_t run_ms, struct json_writer *w)
 {
     const struct shown_job job = begin_job(r, serial, w);
     json_member_string(w, "status", step_status_name(step->status));
     json_member_string(w, "reason", step->reason != REASON_NONE ? reason_name(step->reason) : NULL);
-    if (step->row.started_ms != 0 && step->row.completed_ms != 0)
+    if (run_ms > 0)
+        json_member_int(w, "duration_ms", run_ms);
+    else if (step->row.started_ms != 0 && step->row.completed_ms != 0)
         write_duration(w, step->row.started_ms, step->row.completed_ms);
     return job;
 }
@@ -155,6 +159,23 @@ static enum status write_result(struct round_reader *r, struct graph *graph, uin
     return status;
 }
 
+/* The duration of the run that spans the whole step; 0: there is none. A run measures it with a monotonic clock, so it
+ * differs from the span after a step of the wall clock. */
+static int64_t measured_ms(struct round_reader *r, const struct step_row *row)
+{
+    struct execution_row run;
+    struct error ignored; /* retention may have deleted the run, and reads of it report damage */
+    int64_t started_ms;
+    if (row->started_ms == 0 || row->completed_ms == 0 || id_is_zero(&row->execution) ||
+        state_get_execution(r->view, &row->execution, &run, &ignored) != STATUS_OK)
+        return 0;
+    const struct bytes started = json_member_text(run.json, "started_at");
+    if (run.completed_ms != row->completed_ms || started.size < 2 ||
+        time_parse((const char *)started.data + 1, started.size - 2, &started_ms, &ignored) != STATUS_OK)
+        return 0;
+    return started_ms == row->started_ms ? json_member_number(run.json, "duration_ms") : 0;
+}
+
 static enum status write_step(struct round_reader *r, struct graph *graph, const struct graph_node *node,
                               struct json_writer *w)
 {
@@ -164,7 +185,7 @@ static enum status write_step(struct round_reader *r, struct graph *graph, const
         node->is_stored ? state_next_step(r->view, &r->round, node->serial - 1, &serial, &step.row, r->err) : STATUS_OK;
     if (status != STATUS_OK || (status = round_show_step(r, &step)) != STATUS_OK)
         return status;
-    const struct shown_job job = begin_step(r, node->serial, &step, w);
+    const struct shown_job job = begin_step(r, node->serial, &step, measured_ms(r, &step.row), w);
     graph_write_parents(graph, node, w);
     if (step.row.started_ms != 0)
         json_member_time(w, "started_at", step.row.started_ms);
@@ -236,7 +257,7 @@ enum status round_write_brief(struct round_reader *r, bool with_steps, struct js
         status = state_next_step(r->view, &r->round, serial, &serial, &step.row, r->err);
         if (status != STATUS_OK || count == ROUND_LISTED_STEPS_MAX || (status = round_show_step(r, &step)) != STATUS_OK)
             break;
-        (void)begin_step(r, serial, &step, w);
+        (void)begin_step(r, serial, &step, 0, w);
         json_object_end(w);
     }
     end_steps(w, status == STATUS_OK);
