@@ -204,7 +204,8 @@ static void open_sample(struct buffer *out)
         .cancel = REASON_USER,
         .overrides = {"{}", 2},
         .history_count = 2,
-        .history = {{1, "n1", 2, 3, RUN_FAILED, 4, -1, "broken"}, {2, "n2", 0, 9, RUN_LOST, -1, 503, ""}},
+        .history = {{1, "n1", 2, 3, RUN_FAILED, 4, .status_code = -1, .error = "broken"},
+                    {2, "n2", 0, 9, RUN_LOST, -1, .status_code = 503}},
     };
     open_run_encode(&run, out);
 }
