@@ -94,7 +94,8 @@ class Tasks(PageCase):
             node.ended(node.trigger("dump")["id"])
             page = self.show(node)
             page.sees(r"(?s)No job needs attention\s+A run of dump was unusual.*Unusual runs.*dump\s+printed nothing, usually 39 kB")
-            self.show(node, "jobs/dump").sees(r"(?s)printed nothing, usually 39 kB.*15 runs succeeded")
+            self.show(node, "jobs/dump").sees(r"(?s)Its newest run printed nothing.*printed nothing, usually 39 kB.*15 runs succeeded")
+            self.show(node, "jobs").sees("unusual: printed nothing")
 
     def test_a_notifier_from_the_editor(self):
         with Node() as node, Receiver(lambda path, nth: (403 if nth == 1 else 200, {}, b"")) as chat:
@@ -106,6 +107,10 @@ class Tasks(PageCase):
             page.write("URL of the incoming webhook", chat.url)
             page.press("Save and test")
             page.sees("Test message not sent to ops: .*403")
+            self.assertEqual(node.get("/api/v1/notifiers/ops").json["tags"], {"notify": "ops"})
+            stored = node.get("/api/v1/jobs/a").json
+            self.assertEqual(stored["notify"], ["ops"])
+            self.assertNotEqual(stored.get("description"), "kept")
             page.press("Test ops")
             page.sees("Test message sent to ops: the server answered 200")
             page.press("Save")
@@ -114,12 +119,17 @@ class Tasks(PageCase):
 
     def test_a_pause_for_an_hour(self):
         with Node() as node:
+            node.create(name="broken", schedule="@manually", command="false", retry_policy={"max_attempts": 1})
+            node.ended(node.trigger("broken")["id"])
             page = self.show(node, "settings")
             page.press("New pause")
             page.write("Until", "in 1 hour")
             page.press("Pause all jobs")
             page.sees("The pause of all jobs has begun")
             self.assertIsNotNone(node.get("/api/v1/pauses").json["pauses"][0]["until"])
+            self.show(node).sees("The last run of 1 paused job failed")
+            page.press("See which")
+            page.sees(r"(?s)Last result.*broken")
 
     def test_a_second_tab(self):
         with Guarded() as node:

@@ -3,6 +3,7 @@
 export const ROWS = 200; // at first, and with each "Show more"
 export const MOST = 1000; // rows that the API gives at once
 export const ALL = {q: "", state: "all", last_status: "", tag: ""};
+export const UNSUCCESSFUL = "failed,timeout,lost"; // as a last_status
 export const BY_HEALTH = "health"; // as a group; the others are "tag.KEY"
 
 /** States that need attention, the worst first. */

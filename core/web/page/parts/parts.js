@@ -60,7 +60,7 @@ export const Action = ({needs = "operator", everywhere = false, disabled = false
   may(needs, everywhere) ? h(Button, {disabled: disabled || frozen(), ...rest}) : null;
 
 // The message in the lower corner that says what was done. One at a time; it stays until the next, until it is closed, or until the view after this one.
-const BRIEF_MS = 15000; // a short confirmation without a link leaves by itself
+const BRIEF_MS = 10000; // a confirmation leaves by itself; a refusal or a warning does not
 const isRefusal = ({text}) => /^Not |\. Not | not (sent|started)/.test(text);
 let setSaid = (/** @type {any} */ _said) => {};
 /** @param {string} text @param {{text: string, href?: string, onClick?: () => void}} [link] */
@@ -108,7 +108,7 @@ export function Said() {
     return () => removeEventListener("hashchange", leave);
   }, []);
   useEffect(() => {
-    const timer = said && !said.link && !isRefusal(said) && said.text.length < 80 && setTimeout(() => set(null), BRIEF_MS);
+    const timer = said && !isRefusal(said) && !/ Note: | A rollout |^Sending /.test(said.text) && said.text.length < 160 && setTimeout(() => set(null), BRIEF_MS);
     return () => clearTimeout(timer);
   }, [said]);
   return h("div", {className: "said", role: "status"},

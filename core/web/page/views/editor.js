@@ -436,6 +436,14 @@ export function Editor({name, query, now}) {
       else setProblem({message: error.message, errors: error.errors || []});
     }
   };
+  /** A stored job gets it at once, and other edits stay a draft. If that is refused, "Save" tries again and says why. */
+  const addNotifier = async (made) => {
+    if (Object.keys(made.tags).length === 0) return;
+    const notified = (one) => ({...one, notify: [...(one.notify || []), made.name]});
+    const saved = name && (await store(name, base, notified(base)).catch(() => null));
+    if (saved) setEdit({base: {...notified(base), version: saved.version}, job: {...notified(job), version: saved.version}, written: null});
+    else setJob(notified(job));
+  };
   const saveBoth = () => {
     const next = {base: {...base, version: conflict.theirs.version}, job: {...job, version: conflict.theirs.version}};
     setConflict(null);
@@ -450,7 +458,7 @@ export function Editor({name, query, now}) {
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), name && h(Fragment, null, " / ", h("a", {href: `#/jobs/${name}`}, name))),
     h(Title, {lead: original ? cloneNotes(job) : !name && h(Fragment, null, "Or take jobs ", h("a", {href: "#/import"}, "from files"), ".")}, name ? `Edit ${name}` : original ? `Clone ${original}` : "New job"),
-    isAdding && h(NewNotifier, {onMade: (made) => Object.keys(made.tags).length > 0 && set("notify", [...(job.notify || []), made.name]), onClose: () => setAdding(false)}),
+    isAdding && h(NewNotifier, {onMade: addNotifier, onClose: () => setAdding(false)}),
     isOld && h(OldDraft, {onDrop: () => setEdit(null)}),
     conflict && h(Conflict, {conflict, mine: mergePatch(base, job), onBoth: saveBoth, onTheirs: showTheirs}),
     h("div", {className: "sides editor"},

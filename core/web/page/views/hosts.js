@@ -65,6 +65,7 @@ export function Hosts({query, now}) {
   const {data: any, error: failure} = useApi("hosts?limit=1", {topics: ["host"]}); // whatever the filter
   const counts = pages[0]?.counts;
   const hosts = pages.flatMap((page) => page.hosts);
+  if (!pages.at(-1)?.next_cursor) hosts.sort((a, b) => a.name.localeCompare(b.name, "en", {numeric: true})); // a part keeps the order of its pages
   if (!any) return h(Waiting, {what: "the hosts", error: failure});
   if (any.counts.all === 0) return h(NoHosts);
   const actions = may("administrator") && h(Fragment, null,

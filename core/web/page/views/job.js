@@ -11,7 +11,7 @@ import {act, Action, Button, cancel, Confirm, disable, enable, JobLink, joined, 
 import {Approval} from "../parts/approval.js";
 import {Backfills} from "../parts/backfills.js";
 import {Later, later} from "../parts/later.js";
-import {deadlineWords} from "../parts/notes.js";
+import {deadlineMark, deadlineWords} from "../parts/notes.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
 import {Pings} from "../parts/ping.js";
 import {Join} from "../parts/round.js";
@@ -49,6 +49,9 @@ function story(runs, versions, missed) {
   return entries.flatMap((entry) => (entry.alike && entry.alike.length < 3 ? entry.alike.map((run) => ({run})) : [entry]));
 }
 
+/** The chart has the usual time of today. A run has that of its own day, which would be a second one. */
+const oddity = (run) => run.unusual?.replace(/((?:took|succeeded in) [^,]*), usually [^;]*/, "$1, an unusual time");
+
 function RunRow({run, now}) {
   const facts = [
     run.duration_ms !== null && duration(run.duration_ms),
@@ -59,7 +62,7 @@ function RunRow({run, now}) {
   return h("li", null,
     h(Mark, {of: run.unusual ? "unusual" : kind(run)}),
     h("span", {className: "at"}, (run.trigger === "schedule" ? exactly : when)(Date.parse(run.scheduled_time), now)),
-    h("a", {href: `#/runs/${run.id}`}, run.unusual || result(run, now)),
+    h("a", {href: `#/runs/${run.id}`}, oddity(run) || result(run, now)),
     h("span", {className: "quiet"}, facts.filter(Boolean).join(", ")),
   );
 }
@@ -308,12 +311,23 @@ const STOPPED = {ended: "Its last due time has passed. ", max_runs: "It has reac
 
 const FOLLOWERS = 5; // in the head
 
-function Lead({job, steps, pause, now}) {
+/** The mark and the first words. "OK" is only for a job that has run, and of which the overview has nothing to say. */
+function standing({health}, runs, late, now) {
+  if (health.state !== "ok") return [healthMark(health), healthWords(health)];
+  if (late) return [deadlineMark(late), deadlineWords(late.completed_at ? {...late, expected_at: null} : late, now)];
+  const ended = runs.find((run) => run.completed_at && run.status !== "skipped");
+  if (ended?.unusual) return ["unusual", `its newest run ${oddity(ended)}`];
+  return runs.length > 0 ? ["good", "OK"] : ["open", "no run yet"];
+}
+
+function Lead({job, runs, steps, pause, now}) {
   const {health} = job;
+  const late = useApi(job.deadline ? "attention" : null, {topics: ["job", "run", "cluster"]}).data?.deadlines?.find((one) => one.job_id === job.id);
+  const [mark, words] = standing(job, runs, late, now);
   const below = childrenOf(steps, job.id).filter(Boolean);
   return h(Fragment, null,
-    h(Mark, {of: healthMark(health)}),
-    h("strong", null, `${health.state === "ok" ? "OK" : capital(healthWords(health))}. `),
+    h(Mark, {of: mark}),
+    h("strong", null, `${capital(words)}. `),
     job.held && health.state !== "held" && h("strong", null, `${job.held}. `),
     pause && `The pause lasts ${pauseTerms(pause, now)}. `,
     !job.enabled && STOPPED[job.disabled_reason],
@@ -375,7 +389,7 @@ function Calls({job}) {
   );
 }
 
-function Head({job, now}) {
+function Head({job, runs, now}) {
   const {name} = job;
   const pause = usePauses().find((one) => one.id === job.health.pause);
   const steps = useApi(`jobs/${job.id}/pipeline`, {topics: [], everyMs: 600000}).data?.steps || [];
@@ -383,7 +397,7 @@ function Head({job, now}) {
   const [isLeaving, setLeaving] = useState(false);
   const needs = job.cron_entry ? "administrator" : "editor";
   const actions = h(Fragment, null,
-    !job.quarantined && h(Action, {primary: !job.depends_on?.length, onClick: () => runNow(name)}, "Run now"),
+    !job.quarantined && !job.ping && h(Action, {primary: !job.depends_on?.length, onClick: () => runNow(name)}, "Run now"),
     pause ? h(Resume, {pause, name}) : job.enabled && h(Action, {onClick: () => setPausing(true)}, "Pause"),
     job.enabled ? h(Action, {onClick: () => disable(name)}, "Disable") : h(Action, {onClick: () => enable(name)}, "Enable"),
     h(Action, {needs, onClick: () => (location.hash = `#/jobs/${name}/edit`)}, "Edit"),
@@ -391,7 +405,7 @@ function Head({job, now}) {
     h(Action, {needs, onClick: () => setLeaving(true)}, "Delete"),
   );
   return h(Fragment, null,
-    h(Title, {actions, lead: h(Lead, {job, steps, pause, now}), below: h(Evidence, {job})}, name),
+    h(Title, {actions, lead: h(Lead, {job, runs, steps, pause, now}), below: h(Evidence, {job})}, name),
     h("nav", {className: "ways", "aria-label": `More about ${name}`},
       (steps.length > 1 || job.depends_on?.length > 0) && h("a", {href: `#/jobs/${name}/pipeline`}, "Pipeline"),
       h("a", {href: `#/runs?job=${name}`}, "Its runs"),
@@ -412,7 +426,7 @@ export function Job({name, query, now}) {
   const asked = runs.find((run) => run.status === "skipped") || runs[0];
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
-    h(Head, {job, now}),
+    h(Head, {job, runs, now}),
     job.handover && h(Handover, {job}),
     job.open_runs?.waiting > OPEN && h("p", null, openRuns(job.open_runs)),
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, now})),

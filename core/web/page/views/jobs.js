@@ -2,11 +2,12 @@
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, may, useApi} from "../api.js";
 import {about, after, capital, coming, count, distance, hasSchedule, number, result, when, zone, zoneName} from "../words.js";
-import {address, ALL, BY_HEALTH, countRequest, countStates, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted} from "../job-list.js";
+import {address, ALL, BY_HEALTH, countRequest, countStates, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
 import {Strip} from "../parts/charts.js";
 import {Health} from "../parts/health.js";
 import {Later} from "../parts/later.js";
-import {Action, Button, explain, say, useRested, Waiting} from "../parts/parts.js";
+import {deadlineMark} from "../parts/notes.js";
+import {Action, Button, explain, Mark, say, useRested, Waiting} from "../parts/parts.js";
 import {PauseDialog, PauseNotices, usePauses} from "../parts/pauses.js";
 
 const STATES = [
@@ -22,6 +23,7 @@ const RESULTS = [
   ["failed", "failed"],
   ["timeout", "timed out"],
   ["lost", "lost"],
+  [UNSUCCESSFUL, "any failure"],
 ];
 /** Class, title, the order that a click on it chooses, and that order in words. */
 const COLUMNS = [
@@ -59,7 +61,6 @@ function Schedule({job}) {
 
 /** The newest run, beside a health that has no reason. */
 function newest({recent: [run]}, now) {
-  if (!run) return "has not run yet";
   const ago = run.status === "running" || run.status === "pending" ? "" : ` ${distance(Date.parse(run.scheduled_time), now)}`;
   return result(run, now) + ago;
 }
@@ -73,14 +74,26 @@ function Tags({job, view, onTag}) {
   );
 }
 
-function Row({job, view, now, chosen, onChoose, onTag}) {
+/** The health. That of a job that is ok gives way to what the overview knows: a late round, or an unusual newest run. */
+function Standing({job, outlook: {deadlines = [], unusual = []}, now}) {
+  const {health, recent: [run]} = job;
+  if (health.state !== "ok") return h(Health, {health});
+  const late = deadlines.find((one) => one.job_id === job.id);
+  const odd = run && unusual.find((one) => one.job_name === job.name && Date.parse(one.completed_at) >= Date.parse(run.scheduled_time));
+  if (late) return h(Fragment, null, h(Mark, {of: deadlineMark(late)}), late.state === "missed" ? "missed its deadline" : "its deadline is at risk");
+  if (odd) return h(Fragment, null, h(Mark, {of: "unusual"}), `unusual: ${odd.unusual}`);
+  if (!run) return h(Fragment, null, h(Mark, {of: "open"}), "has not run yet");
+  return h(Fragment, null, h(Health, {health}), h("span", {className: "quiet"}, `, ${newest(job, now)}`));
+}
+
+function Row({job, outlook, view, now, chosen, onChoose, onTag}) {
   const {health} = job;
   return h("tr", {className: ["disabled", "paused"].includes(health.state) ? "resting" : undefined},
     may("operator") &&
       h("td", {className: "pick"}, h("input", {type: "checkbox", checked: chosen, onChange: onChoose, "aria-label": `Choose ${job.name}`})),
     h("th", {scope: "row"}, h("a", {href: `#/jobs/${job.name}`, title: job.description || undefined}, job.name), h(Tags, {job, view, onTag})),
     h("td", {className: "recent"}, h(Strip, {runs: job.recent})),
-    h("td", {className: "result"}, h("span", {className: "clamp"}, h(Health, {health}), health.state === "ok" && h("span", {className: "quiet"}, `, ${newest(job, now)}`))),
+    h("td", {className: "result"}, h("span", {className: "clamp"}, h(Standing, {job, outlook, now}))),
     h("td", {className: "usual"}, job.typical_ms === null || job.ping ? "" : about(job.typical_ms)),
     h("td", {className: "schedule"}, h(Schedule, {job})),
     h("td", {className: "next"}, nextRun(job, now)),
@@ -133,7 +146,8 @@ function GroupHead({name, jobs, isByHealth, ...choice}) {
 }
 
 function Table({jobs, view, change, chosen, choose, now}) {
-  const row = (job) => h(Row, {key: job.id, job, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
+  const outlook = useApi("attention", TOPICS).data || {};
+  const row = (job) => h(Row, {key: job.id, job, outlook, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
   const column = ([name, title, sort, words]) =>
     h("th", {key: name, scope: "col", className: name, "aria-sort": sort === view.sort ? (["last_run", "duration"].includes(sort) ? "descending" : "ascending") : undefined},
       sort ? h("button", {type: "button", title: `Sort by ${words}`, onClick: () => change({sort: sort === view.sort ? "" : sort})}, title) : title,

@@ -108,21 +108,28 @@ function Type({draft, set, errorOf}) {
   );
 }
 
-/** Makes and tests a notifier without leaving the form of a job. `onMade` gets it. */
+/**
+ * Makes and tests a notifier without leaving the form of a job. `onMade` gets it.
+ * A tag that no job has keeps it to the jobs that name it. A role for some jobs may not name such a one, so it gives its own tags.
+ */
 export function NewNotifier({onMade, onClose}) {
   const [draft, setDraft] = useState({...FRESH, group_wait: undefined, labels: labelLines(ownTags())});
   const set = (values) => setDraft({...draft, ...values});
+  const mayName = Object.keys(ownTags()).length === 0;
+  const [isOwn, setOwn] = useState(mayName);
   const save = async () => {
-    const made = await call("PUT", `notifiers/${encodeURIComponent(draft.name)}`, {...toBody(draft), tags: readLabels(draft.labels)}, {headers: {"If-None-Match": "*"}}).catch((error) => {
+    const tags = isOwn ? {notify: draft.name} : readLabels(draft.labels);
+    const made = await call("PUT", `notifiers/${encodeURIComponent(draft.name)}`, {...toBody(draft), tags}, {headers: {"If-None-Match": "*"}}).catch((error) => {
       throw error.code === "VERSION_MISMATCH" ? refusal("/name", "a notifier has this name already") : error;
     });
-    onMade(made);
+    await onMade(made);
     test(made.name);
   };
   return h(Ask, {title: "New notifier", action: "Save and test", onConfirm: save, onClose},
     h(Field, {label: "Notifier's name", required: true, value: draft.name, onChange: (event) => set({name: event.target.value})}),
     h(Type, {draft, set, errorOf: () => undefined}),
-    h(Lines, {label: "Only for jobs with these tags, one a line", help: UNTAGGED, placeholder: "team=backend", value: draft.labels, onChange: (labels) => set({labels})}),
+    mayName && h(Check, {text: "Only for this job", checked: isOwn, onChange: setOwn}),
+    !isOwn && h(Lines, {label: "Only for jobs with these tags, one a line", help: UNTAGGED, placeholder: "team=backend", value: draft.labels, onChange: (labels) => set({labels})}),
   );
 }
 

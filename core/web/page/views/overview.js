@@ -2,7 +2,7 @@
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {isLost, may, useApi, useServer} from "../api.js";
 import {about, capital, clock, coming, count, day, healthMark, healthWords, isAway, kind, number, openRuns, placement, plain, result, when} from "../words.js";
-import {PROBLEMS} from "../job-list.js";
+import {PROBLEMS, UNSUCCESSFUL} from "../job-list.js";
 import {Approvals} from "../parts/approval.js";
 import {Timeline} from "../parts/charts.js";
 import {countProblems} from "../parts/health.js";
@@ -260,6 +260,18 @@ function Next({now}) {
   );
 }
 
+const COUNTED = 100; // paused jobs whose last run failed
+
+/** A pause takes the place of a job's health, and people pause during an incident. */
+function PausedFailures() {
+  const {data} = useApi(`jobs?health=paused&last_status=${UNSUCCESSFUL}&fields=name&limit=${COUNTED}`, {topics: ["job", "run", "cluster"]});
+  return data?.jobs.length > 0 && h("p", {className: "notice"},
+    h(Mark, {of: "bad"}),
+    h("strong", null, `The last run of ${data.next_cursor ? "at least " : ""}${count(data.jobs.length, "paused job")} failed. `),
+    h("a", {href: `#/jobs?state=paused&last_status=${UNSUCCESSFUL}`}, "See which"),
+  );
+}
+
 export function Overview({now}) {
   const {data, error} = useApi("attention", {topics: ["job", "run", "cluster", "host"]});
   const {nodes = []} = useApi("cluster/status", {topics: ["cluster"]}).data || {};
@@ -289,6 +301,7 @@ export function Overview({now}) {
         : summary(health, gone, notifiers, lost, data),
     ),
     h(PauseNotices, {pauses, now}),
+    health.paused > 0 && h(PausedFailures),
     approvals.length > 0 && h(Approvals, {now}),
     rollouts.map((one) =>
       h("p", {key: one.execution, className: "notice"},
