@@ -82,6 +82,22 @@ class Output(PageCase):
         page.press("copy")
         page.sees("Nothing found. Searched .* of 1 run")
 
+    def test_another_width_keeps_the_place(self):
+        run = self.run_of("wide", "seq -f '%090g' 80; echo error; seq -f '%090g' 80")
+        page = self.show(self.node, f"runs/{run}")
+        page.sees("error")
+        page.script("document.querySelector('.output').scrollTop = document.querySelector('[data-line=\"60\"]').offsetTop; return new Promise((done) => requestAnimationFrame(done))")
+        self.addCleanup(page.look, 1280)
+        page.look(390)
+        self.shows_line(60)
+
+    def test_the_run_of_a_ping(self):
+        self.node.create(name="nas", schedule="@manually", ping={"grace": "1m"})
+        self.node.get(self.node.get("/api/v1/jobs/nas").json["ping_url"] + "/2")
+        page = self.show(self.node, f"runs/{self.node.executions('nas')[0]['id']}")
+        page.sees(r"Reported by a ping\s+today")
+        self.assertNotRegex(page.text(), "by hand|Took|Run again|Repeat as it was")
+
     def test_a_run_with_changes_says_so(self):
         self.node.create(name="changed", schedule="@manually", command="echo usual")
         run = self.node.ended(self.node.post("/api/v1/jobs/changed/trigger", {"config": {"command": "echo other"}}).json["id"])["id"]

@@ -232,6 +232,7 @@ class Pipelines(PageCase):
         page.sees(r"(?s)The round of .* 2024 .*Runs again\s+bill")
         page.press("Resume it")
         page.sees("This step was repaired today")
+        page.sees(r"(?s)Started\s+today.*Ended\s+today.*as they are now\.\s+night\s+succeeded\s+bill\s+succeeded\s+All runs")
         self.assertNotRegex(page.text(), "Run again|Resume the round|Repeat as it was")
         self.assertEqual([node.get(f"/api/v1/rounds/{run['round']}").json["status"] for run in (old, new)], ["success", "failed"])
 

@@ -77,6 +77,8 @@ test("steps and rounds in words", () => {
   for (const [step, short, long] of steps) assert.deepEqual([brief(step, now), outcome(step, now)], [short, long]);
   assert.equal(tallyWords(tally(steps.map(([step]) => step))), "2 failed, 1 to approve, 1 running, 1 blocked, 1 waiting, 2 succeeded");
   assert.deepEqual([{status: "running", reason: "approval"}, {status: "cancelled"}].map(roundWords), ["waits for approval", "was cancelled"]);
+  const paused = {status: "skipped", reason: "paused"};
+  assert.deepEqual([[{status: "success"}, paused, paused], [paused]].map((steps) => roundWords({status: "skipped", steps})), ["is incomplete: a pause skipped 2 steps", "was skipped"]);
   assert.deepEqual([["load-010", "load-011"], ["a", "b"]].map(commonName), ["load-*", ""]);
 });
 

@@ -82,3 +82,9 @@ test("axes have round values", () => {
   assert.equal(labels(0, "count", 3), "0,1");
   assert.deepEqual([ceiling(10, 25), ceiling(10, 500), ceiling(0, 7)], [25, 15, 7]);
 });
+
+test("orange is not red, and a backspace takes a character", () => {
+  assert.deepEqual(painted("\x1b[38;5;208ma\x1b[38;5;196mb"), ["in-yellow:a", "in-red:b"]);
+  assert.deepEqual(painted("\bab😀\b\bc"), [":a", ":c"]);
+  assert.equal(strip("x\n\bab😀\b\x1b[1m\bc"), "x\nac");
+});

@@ -7,12 +7,23 @@ const HUES = ["grey", "red", "green", "yellow", "blue", "magenta", "cyan", ""]; 
 
 /** @typedef {{ink?: string, paper?: string, isBold?: boolean, isFaint?: boolean}} Style */
 
-export const strip = (text) => text.replace(ESCAPE, "");
+/** A backspace takes the character before it, within its line. */
+function erase(text) {
+  const kept = [];
+  for (const character of text) character === "\b" ? kept.pop() : kept.push(character);
+  return kept.join("");
+}
+
+export function strip(text) {
+  if (!text.includes("\b")) return text.replace(ESCAPE, "");
+  return text.replace(ESCAPE, (found) => (found === "\b" ? found : "")).replace(/[^\r\n]+/g, erase);
+}
 
 /** The nearest of the page's colours, which are readable on each other. So no output can hide its text. */
 function nearest(red = 0, green = 0, blue = 0) {
   const [low, high] = [Math.min(red, green, blue), Math.max(red, green, blue)];
   if (high - low < 40) return high > 200 ? "" : "grey";
+  if (red === high && blue === low && green - low > (high - low) / 3) return "yellow"; // orange is no error
   const has = (part) => Number(part > (low + high) / 2);
   return HUES[has(red) + 2 * has(green) + 4 * has(blue)];
 }
@@ -66,10 +77,16 @@ export function paint(line, first, wanted = null) {
       if (i > 0) close();
       if (text) state.push({text, className: classOf(style)});
     });
+  const back = () => {
+    const last = state.pop();
+    const text = last?.text.slice(0, last.text.codePointAt(last.text.length - 2) > 0xffff ? -2 : -1);
+    if (text) state.push({...last, text});
+  };
   let at = 0;
   for (const found of line.matchAll(ESCAPE)) {
     add(line.slice(at, found.index));
     at = found.index + found[0].length;
+    if (found[0] === "\b") back();
     if (found[2] === "m" && /^[\d;:]*$/.test(found[1])) style = restyle(style, found[1]);
   }
   add(line.slice(at));

@@ -5,7 +5,7 @@ import {useWidth} from "../parts/charts.js";
 import {Mark} from "../parts/parts.js";
 import {fold} from "./fold.js";
 import {directionOf, layOut, neighbour, scaleToFit, VIEW_HEIGHT} from "./layout.js";
-import {brief, labelOf, markOf, outcome, tally, tallyWords} from "./steps.js";
+import {brief, labelOf, markOf, outcome, stepMark, tally, tallyWords} from "./steps.js";
 
 const ARROWS = {ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1]};
 const URGENT = ["failed", "approval", "running"]; // a picture that scrolls begins at such a step
@@ -34,7 +34,7 @@ function Box({box, summary: {step, counts, isCritical}, after, now, ...rest}) {
   // The title is also the description for screen readers.
   const said = [`${box.label}: ${words}`, after && `after ${after}`, isCritical && "decided the total time"].filter(Boolean).join("; ");
   return h("button", {type: "button", className: `box is-${state}${step ? "" : " many"}`, title: said, ...rest},
-    h(Mark, {of: markOf(state)}),
+    h(Mark, {of: step ? stepMark(step) : markOf(state)}),
     h("b", null, box.label),
     " ",
     h("small", null, step ? brief(step, now) : counts.length === 1 && state === "success" ? count(size, "step") : tallyWords([[state, n]]).replace(" ", n < size ? ` of ${number(size)} ` : " ")),

@@ -1,5 +1,5 @@
 // Steps and rounds in words. Pure functions.
-import {duration, number, result} from "../words.js";
+import {count, duration, number, result} from "../words.js";
 import {commonName} from "./fold.js";
 
 /** The states that the page tells apart, the most urgent first: their mark and their word. */
@@ -26,6 +26,7 @@ export function stateOf({status, reason}) {
 }
 
 export const markOf = (state) => STATES[state][0];
+export const stepMark = (step) => (step.unusual ? "unusual" : markOf(stateOf(step)));
 export const urgency = (step) => ORDER.indexOf(stateOf(step));
 export const nameOf = (step) => step.job_name ?? "a hidden job";
 export const isOpen = ({status}) => status === "pending" || status === "running";
@@ -66,12 +67,14 @@ export function brief(step, now) {
   if (step.marked_done) return "marked as done";
   if (ms === null || !["success", "failed", "running"].includes(state)) return STATES[state][1];
   const time = ms < 100 ? `${ms} ms` : duration(ms);
+  if (step.unusual) return `unusual, ${time}`;
   return state === "success" ? time : `${STATES[state][1]}, ${time}`;
 }
 
 /** What became of a step, with the reason. */
 export function outcome(step, now) {
   if (step.marked_done) return "marked as done";
+  if (step.unusual) return `unusual: ${step.unusual}`;
   if (step.status === "waiting") return "waits for the steps before it";
   if (step.status === "not_planned") return "not planned in this round";
   const {status, reason, started_at: started, duration_ms: ms, error} = step;
@@ -80,10 +83,14 @@ export function outcome(step, now) {
   return reason === "parent" ? words.replace("skipped", "blocked") : words;
 }
 
-/** "failed", "waits for approval", "is running" */
-export const roundWords = (round) =>
-  round.reason === "approval"
-    ? "waits for approval"
-    : {pending: "waits", running: "is running", success: "succeeded", failed: "failed"}[round.status] || `was ${round.status}`;
+const isIncomplete = (round) => round.status === "skipped" && (round.counts?.success > 0 || Boolean(round.steps?.some((step) => step.status === "success")));
 
-export const roundMark = (round) => markOf(round.reason === "approval" ? "approval" : stateOf(round));
+/** "failed", "waits for approval", "is running", "is incomplete: a pause skipped 2 steps" */
+export function roundWords(round) {
+  if (round.reason === "approval") return "waits for approval";
+  if (!isIncomplete(round)) return {pending: "waits", running: "is running", success: "succeeded", failed: "failed"}[round.status] || `was ${round.status}`;
+  const paused = round.steps?.filter((step) => step.status === "skipped" && step.reason === "paused").length;
+  return paused > 0 ? `is incomplete: a pause skipped ${count(paused, "step")}` : "is incomplete";
+}
+
+export const roundMark = (round) => (isIncomplete(round) ? "miss" : markOf(round.reason === "approval" ? "approval" : stateOf(round)));

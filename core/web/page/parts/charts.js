@@ -147,9 +147,10 @@ function Bars({data, range, now, chosen, onChoose}) {
               width: STEP - 7.5,
               height: bucket.failed ? 5 : 13.5,
             }),
+          labelled && h("line", {className: "axis", x1: i * STEP + 0.5, x2: i * STEP + 0.5, y1: 120, y2: 125}),
           labelled &&
             h("text", {className: hour === 0 ? "label day" : "label", x: i * STEP, y: 136},
-              hour === 0 ? day(at) : clock(at),
+              hour === 0 ? day(at).replace(/\s\S+$/, "") : clock(at), // the month would touch the next label
             ),
         );
       }),

@@ -69,6 +69,23 @@ export function LogLines({log, marks, hasTimes, pattern, chosen, place, href, on
   const rows = useMemo(() => log.rows(first, last, pattern), [log, first, last, end, pattern]);
   const beside = useMemo(() => stamps(rows, marks), [rows, marks, zone()]);
   const [seen, setSeen] = useState(1);
+  const kept = useRef({place, width: 0}); // where the box returns when its lines wrap anew
+  useLayoutEffect(() => {
+    kept.current.place = place;
+  }, [place]);
+  useLayoutEffect(() => {
+    const element = box.current;
+    kept.current.width = element.offsetWidth;
+    const observer = new ResizeObserver(() => {
+      if (element.offsetWidth === kept.current.width) return;
+      kept.current.width = element.offsetWidth;
+      scrollToPlace(element, kept.current.place);
+      Object.assign(done.current, {here: topRow(element), scrollTop: element.scrollTop});
+      setSeen(done.current.here.line);
+    });
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, []);
   useLayoutEffect(() => {
     const isThere = target.line <= last || target.line === Infinity;
     const layout = `${first} ${hasTimes}`;
@@ -76,11 +93,12 @@ export function LogLines({log, marks, hasTimes, pattern, chosen, place, href, on
     done.current = {place: isThere ? place : null, here: topRow(box.current), layout, scrollTop: box.current.scrollTop};
     setSeen(done.current.here.line);
   }, [place, rows, hasTimes]);
-  const onScroll = ({currentTarget: {scrollTop, scrollHeight, clientHeight}}) => {
-    if (scrollTop === done.current.scrollTop) return; // not the reader
+  const onScroll = ({currentTarget: {scrollTop, scrollHeight, clientHeight, offsetWidth}}) => {
+    if (scrollTop === done.current.scrollTop || offsetWidth !== kept.current.width) return; // not the reader
     const below = scrollHeight - scrollTop - clientHeight;
     const here = topRow(box.current);
     Object.assign(done.current, {here, scrollTop});
+    kept.current.place = here;
     setSeen(here.line);
     if (last === count && below < 30) onPlace({line: Infinity});
     else if (place.line === Infinity || (scrollTop < EDGE && first > 1) || (below < EDGE && last < count)) onPlace(here);

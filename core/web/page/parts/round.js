@@ -2,6 +2,7 @@
 import {Fragment, h} from "../h.js";
 import {useApi} from "../api.js";
 import {exactly, kind, place, result} from "../words.js";
+import {nameOf, outcome, stepMark} from "../graph/steps.js";
 import {JobLink, joined, Mark} from "./parts.js";
 
 const SHOWN = 50; // runs of a round
@@ -16,25 +17,31 @@ function inOrder(runs) {
   return [...left.keys()].flatMap(take);
 }
 
-/** The runs of a round. A run that causes nothing else has no such list. */
+const ofRun = (run, now) => ({id: run.id, name: run.job_name, mark: run.unusual ? "unusual" : kind(run), words: [run.unusual || result(run, now), !run.hosts && place(run)].filter(Boolean).join(", ")});
+const ofStep = (step, now) => ({id: step.execution_id, name: nameOf(step), mark: stepMark(step), words: outcome(step, now)});
+
+/** The runs of a round; after a resume, its steps as they are now. A run that causes nothing else has no such list. */
 export function Round({run, now}) {
   const {data} = useApi(run.round ? `executions?round=${run.round}&limit=${SHOWN}` : null, {topics: ["run"]});
   const isFirst = data?.executions.length === 1 && !run.completed_at && !run.call; // steps may follow
   const planned = useApi(isFirst ? `rounds/${run.round}` : null, {topics: [], everyMs: 600000}).data?.steps.length;
+  const isResumed = data && new Set(data.executions.map((one) => one.job_id)).size < data.executions.length;
+  const steps = useApi(isResumed ? `rounds/${run.round}` : null, {topics: ["run", "round"]}).data?.steps;
   if (!data || (data.executions.length < 2 && !(planned > 1))) return null;
-  const runs = inOrder(data.executions);
+  const rows = steps ? steps.slice(0, SHOWN).map((step) => ofStep(step, now)) : inOrder(data.executions).map((one) => ofRun(one, now));
   return h("section", {className: "within"},
     h("div", {className: "title"}, h("h2", null, "Its round"), h("a", {href: `#/rounds/${run.round}?step=${run.job_id}`}, "See the graph")),
+    steps && h("p", {className: "quiet"}, "The round was resumed. These are its steps as they are now."),
     h("ul", {className: "lines"},
-      runs.map((one) =>
-        h("li", {key: one.id},
-          h(Mark, {of: kind(one)}),
-          one.id === run.id ? h("strong", null, one.job_name) : h("a", {href: `#/runs/${one.id}`}, one.job_name),
-          h("span", {className: "quiet"}, [result(one, now), !one.hosts && place(one)].filter(Boolean).join(", ")),
+      rows.map(({id, name, mark, words}, i) =>
+        h("li", {key: id || i},
+          h(Mark, {of: mark}),
+          id === run.id ? h("strong", null, name) : id ? h("a", {href: `#/runs/${id}`}, name) : h("span", null, name),
+          h("span", {className: "quiet"}, words),
         ),
       ),
     ),
-    data.next_cursor && h("p", {className: "further"}, h("a", {href: `#/runs?round=${run.round}`}, "All runs of this round")),
+    (data.next_cursor || steps) && h("p", {className: "further"}, h("a", {href: `#/runs?round=${run.round}`}, "All runs of this round")),
   );
 }
 

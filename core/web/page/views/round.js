@@ -6,7 +6,7 @@ import {Graph, useBoxes} from "../graph/graph.js";
 import {History} from "../graph/history.js";
 import {StepLink, StepList} from "../graph/list.js";
 import {mayChange, Resume} from "../graph/resume.js";
-import {elapsed, isOpen, markOf, nameOf, outcome, roundMark, roundWords, stateOf, tally, tallyWords} from "../graph/steps.js";
+import {elapsed, isOpen, nameOf, outcome, roundMark, roundWords, stateOf, stepMark, tally, tallyWords} from "../graph/steps.js";
 import {ApprovalOf} from "../parts/approval.js";
 import {Paused} from "../parts/decide.js";
 import {Choice} from "../parts/form.js";
@@ -16,6 +16,7 @@ import {act, Action, Confirm, Facts, JobLink, joined, Mark, say, Title, Waiting}
 import {Values} from "../parts/values.js";
 
 const NOTICES = 3; // steps that wait for approval
+const UNUSUAL = 50; // steps that are marked so
 const LINKED = 8; // parents of a step
 const TRIGGERS = {manual: "by hand", backfill: "by a backfill", replay: "as a replay", catchup: "late, after a missed time", call: "by a call"};
 
@@ -50,7 +51,7 @@ function Step({step, steps, mayResume, onResume, now}) {
   const hasEnded = !isOpen(step) && step.status !== "waiting" && step.status !== "not_planned";
   return h(Fragment, null,
     h("div", {className: "title"},
-      h("h2", null, h(Mark, {of: markOf(state)}), nameOf(step)),
+      h("h2", null, h(Mark, {of: stepMark(step)}), nameOf(step)),
       step.job_name &&
         h("div", {className: "actions"},
           step.execution_id && h("a", {className: "button", href: `#/runs/${step.execution_id}`}, "See the run"),
@@ -118,8 +119,17 @@ function Head({round, counts, onAsk}) {
   );
 }
 
+/** The steps, with the note of each whose run was unusual. */
+function useSteps({id, steps, counts}) {
+  const {data} = useApi(counts.success > 0 ? `executions?round=${id}&unusual=true&limit=${UNUSUAL}` : null, {topics: ["round"]});
+  return useMemo(() => {
+    const notes = new Map(data?.executions.map((run) => [run.id, run.unusual]));
+    return notes.size > 0 ? steps.map((step) => ({...step, unusual: notes.get(step.execution_id)})) : steps;
+  }, [steps, data]);
+}
+
 function Whole({round, first, now}) {
-  const {steps} = round;
+  const steps = useSteps(round);
   const boxes = useBoxes(steps);
   const [job, setJob] = useState(first); // of a step in the chosen box, or the index of a hidden one: indexes change with the pipeline
   const [asked, setAsked] = useState(null);

@@ -1,7 +1,7 @@
 // One run: what became of it, its output as it is written, and its attempts.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {useApi} from "../api.js";
-import {about, beyondExit, distance, duration, isAway, kind, owner, sentence, size, when} from "../words.js";
+import {about, beyondExit, distance, duration, exactly, isAway, kind, owner, sentence, size, when} from "../words.js";
 import {Approval, decision} from "../parts/approval.js";
 import {Attempts} from "../parts/attempts.js";
 import {Ended, Repaired} from "../parts/ended.js";
@@ -15,7 +15,20 @@ import {Values} from "../parts/values.js";
 
 const TRIGGERS = {manual: "Started by hand", backfill: "Backfill for", replay: "Repeated for", dependency: "Round of", call: "Called for"};
 
-function facts(run, good, now) {
+/** A ping has a duration only if another ping reported the start. */
+function pingTimes(run, now) {
+  const [due, started, ended] = [run.scheduled_time, run.started_at, run.completed_at].map(Date.parse);
+  const isReported = run.attempts.length > 0 && ["success", "failed"].includes(run.status);
+  return [
+    (run.trigger !== "manual" || !started) && [run.trigger === "manual" ? "Expected since" : "Due", when(due, now)],
+    started && started !== ended && ["Start reported by a ping", exactly(started, now)],
+    ended && [isReported ? "Reported by a ping" : "Ended", `${exactly(ended, now)}, ${distance(ended, now)}`],
+    run.duration_ms > 0 && ["Took", duration(run.duration_ms)],
+    started && !ended && ["Running for", duration(Math.max(0, now - started))],
+  ];
+}
+
+function times(run, now) {
   const due = Date.parse(run.scheduled_time);
   const started = run.started_at && Date.parse(run.started_at);
   const isOver = Boolean(run.completed_at) || run.status === "skipped";
@@ -23,7 +36,15 @@ function facts(run, good, now) {
   return [
     [TRIGGERS[run.trigger] || "Due", `${when(due, now)}${isOver ? `, ${distance(due, now)}` : ""}`],
     !["replay", "backfill", "dependency"].includes(run.trigger) && (started || !isOver) && ["Waited", duration(Math.max(0, (started || now) - due))],
-    started && (isAway(run) ? ["Started", distance(started, now)] : [isOver ? "Took" : "Running for", duration(Math.max(0, end - started))]),
+    started && ["Started", isAway(run) ? distance(started, now) : exactly(started, now)],
+    started && run.completed_at && ["Ended", exactly(end, now)],
+    started && !isAway(run) && [isOver ? "Took" : "Running for", duration(Math.max(0, end - started))],
+  ];
+}
+
+function facts(run, job, good, now) {
+  return [
+    ...(job?.ping ? pingTimes : times)(run, now),
     run.parents?.length > 0 && [run.reason === "parent" ? "Skipped because of" : "Started by", h(RunLinks, {ids: run.parents})],
     decision(run, now),
     run.call && ["Call", h("a", {href: `#/jobs/${run.job_name}/calls?key=${encodeURIComponent(run.call.key)}`}, run.call.key)],
@@ -42,7 +63,7 @@ function facts(run, good, now) {
     run.host && ["Host", h("a", {href: `#/hosts/${encodeURIComponent(run.host)}`}, run.host)],
     run.node_id && [run.detached ? "Last node" : "Node", run.node_id],
     run.attempts.at(-1)?.attempt > 1 && ["Attempts", String(run.attempts.at(-1).attempt)],
-    run.status !== "success" && good && ["Last success", h("a", {href: `#/runs/${good.id}`}, when(Date.parse(good.scheduled_time), now))],
+    run.status !== "success" && good && ["Last success", h("a", {href: `#/runs/${good.id}`}, `ended ${when(Date.parse(good.completed_at), now)}`)],
   ];
 }
 
@@ -61,19 +82,18 @@ function useCause(run) {
   return useApi(path || null, {topics: [run?.call ? "run" : "round"]});
 }
 
-function Actions({run, cause, now}) {
+function Actions({run, job, cause, now}) {
   const isLive = isOpen(run);
   return h(Fragment, null,
     run.hosts?.total > 0 && h(RolloutActions, {run}),
     isLive && run.host && h(LostHost, {run}),
-    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : h(Ended, {run, cause, now}),
+    isLive ? h(Action, {onClick: () => cancel(run)}, "Cancel") : !job?.ping && h(Ended, {run, cause, now}),
     h(Action, {onClick: () => disable(run.job_name)}, "Disable the job"),
   );
 }
 
 /** What ran, as its version of the job says it, and the id of the run. */
-function Details({run}) {
-  const {data: job} = useApi(owner(run).isNotifier ? null : `jobs/${run.job_id}/versions/${run.job_version}`, {topics: [], everyMs: 36e5});
+function Details({run, job}) {
   const config = job?.config || {};
   const what = {shell: () => config.command || config.argv?.join(" "), http: () => `${config.method || "POST"} ${config.url}`}[job?.executor]?.();
   const term = job?.executor === "http" ? "Web request" : "Command";
@@ -103,6 +123,7 @@ export function Run({name: id, query, now}) {
   useEffect(() => setQueued(reasonNow === "lock"), [reasonNow]);
   const {name, href, isNotifier} = owner(run || {job_name: ""});
   const good = useApi(run && !isNotifier && run.status !== "success" ? `jobs/${run.job_id}/executions?status=success&limit=1` : null, {topics: []}).data?.executions[0];
+  const {data: job} = useApi(run && !isNotifier ? `jobs/${run.job_id}/versions/${run.job_version}` : null, {topics: [], everyMs: 36e5});
   const cause = useCause(run);
   useTitle(run && `${name} ${when(Date.parse(run.scheduled_time), now)}: ${run.status}`);
   if (!run) return h(Waiting, {what: "run with this id", error});
@@ -110,11 +131,11 @@ export function Run({name: id, query, now}) {
   const reason = run.detached ? run.waiting_for : (run.exit_code === null || run.cause ? run.error && !title.includes(run.error) && run.error : beyondExit(run));
   return h(Fragment, null,
     h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href}, name)),
-    h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
+    h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, job, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
     cause.path && h(Repaired, {run, cause, now}),
     run.unusual && h(Unusual, {run}),
     h(DeadlineNotice, {of: run, now}),
-    h(Facts, {of: facts(run, good, now)}),
+    h(Facts, {of: facts(run, job, good, now)}),
     h(Approval, {run, now}),
     h(Values, {title: "Parameters", of: run.params}),
     h(Values, {title: "Outputs", of: run.outputs}),
@@ -122,6 +143,6 @@ export function Run({name: id, query, now}) {
     run.hosts ? h(Rollout, {run, first: query.get("host"), now}) : h(Output, {run}),
     h(Round, {run, now}),
     run.attempts.length > 1 && h(Attempts, {run, now}),
-    h(Details, {run}),
+    h(Details, {run, job}),
   );
 }

@@ -19,14 +19,16 @@ const CHARTS = [
   ["Peak memory", "The most that a run used.", {unit: "bytes", value: (row) => row.peak_memory_bytes?.max}],
 ].map(([title, caption, series]) => ({title, caption, series: /** @type {any} */ (series)}));
 
-/** Each day of the answer, also those without runs. */
-function everyDay({since, until, days}) {
+/** Each day of the answer from the first with a run or an edit, also those without runs. At least a week. */
+function everyDay({since, until, days, edits}) {
   const rows = new Map(days.map((row) => [Date.parse(row.day), row]));
-  const first = Date.parse(since);
+  const edited = edits.map(({at}) => Math.floor(Date.parse(at) / DAY) * DAY);
+  const first = Math.max(Date.parse(since), Math.min(Date.parse(until) - 6 * DAY, ...rows.keys(), ...edited));
   return Array.from({length: (Date.parse(until) - first) / DAY + 1}, (_, i) => ({t: first + i * DAY, row: rows.get(first + i * DAY)}));
 }
 
-const results = (row) => [...Object.entries(row.results).map(([name, n]) => `${number(n)} ${RESULTS[name] || name}`), row.unusual > 0 && `${number(row.unusual)} unusual`].filter(Boolean).join(", ");
+const unusualOf = (n, unusual) => (unusual > 0 ? (unusual < n ? ` (${number(unusual)} of them unusual)` : " (unusual)") : "");
+const results = (row) => Object.entries(row.results).map(([name, n]) => `${number(n)} ${RESULTS[name] || name}${name === "success" ? unusualOf(n, row.unusual) : ""}`).join(", ");
 const took = ({duration_ms: ms}) => (ms ? duration(ms.median) + (ms.max > ms.min ? ` (${duration(ms.min)} to ${duration(ms.max)})` : "") : "");
 const runsOf = (name, t) => `#/runs?${new URLSearchParams({job: name, since: stamp(t), before: stamp(t + DAY)})}`;
 
