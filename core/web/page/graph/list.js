@@ -2,7 +2,7 @@
 import {Fragment, h, useMemo, useState} from "../h.js";
 import {count, duration, number} from "../words.js";
 import {Button, Mark} from "../parts/parts.js";
-import {elapsed, nameOf, outcome, stepMark, urgency} from "./steps.js";
+import {elapsed, isUnusual, nameOf, outcome, stepMark, urgency} from "./steps.js";
 
 const ROWS = 30; // before "Show more"
 
@@ -21,7 +21,7 @@ function Row({step, span, words, onChoose, now}) {
   return h("li", {className: step.is_critical ? "critical" : undefined},
     h("span", null, h(Mark, {of: mark}), onChoose && step.job_id ? h("button", {type: "button", onClick: () => onChoose(step.job_id)}, step.job_name) : h(StepLink, {step})),
     h("span", {className: "quiet"}, words(step, now), step.is_critical && h("span", {className: "hidden"}, "; decided the total time")),
-    isTimed && h("span", {className: "track", "aria-hidden": true}, h("span", {className: step.unusual ? "good" : mark, style: {marginLeft: `min(${share(Date.parse(step.started_at) - span[0])}, 100% - 3px)`, width: share(ms)}})),
+    isTimed && h("span", {className: "track", "aria-hidden": true}, h("span", {className: isUnusual(step) ? "good" : mark, style: {marginLeft: `min(${share(Date.parse(step.started_at) - span[0])}, 100% - 3px)`, width: share(ms)}})),
     isTimed && h("span", {className: "took"}, ms < 100 ? `${ms} ms` : duration(ms)),
   );
 }

@@ -26,7 +26,9 @@ export function stateOf({status, reason}) {
 }
 
 export const markOf = (state) => STATES[state][0];
-export const stepMark = (step) => (step.unusual ? "unusual" : markOf(stateOf(step)));
+/** Only the view of a round adds this note to its steps. */
+export const isUnusual = (step) => "unusual" in step;
+export const stepMark = (step) => (isUnusual(step) ? "unusual" : markOf(stateOf(step)));
 export const urgency = (step) => ORDER.indexOf(stateOf(step));
 export const nameOf = (step) => step.job_name ?? "a hidden job";
 export const isOpen = ({status}) => status === "pending" || status === "running";
@@ -67,14 +69,14 @@ export function brief(step, now) {
   if (step.marked_done) return "marked as done";
   if (ms === null || !["success", "failed", "running"].includes(state)) return STATES[state][1];
   const time = ms < 100 ? `${ms} ms` : duration(ms);
-  if (step.unusual) return `unusual, ${time}`;
+  if (isUnusual(step)) return `unusual, ${time}`;
   return state === "success" ? time : `${STATES[state][1]}, ${time}`;
 }
 
 /** What became of a step, with the reason. */
 export function outcome(step, now) {
   if (step.marked_done) return "marked as done";
-  if (step.unusual) return `unusual: ${step.unusual}`;
+  if (isUnusual(step)) return `unusual: ${step.unusual}`;
   if (step.status === "waiting") return "waits for the steps before it";
   if (step.status === "not_planned") return "not planned in this round";
   const {status, reason, started_at: started, duration_ms: ms, error} = step;

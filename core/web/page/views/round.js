@@ -124,7 +124,7 @@ function useSteps({id, steps, counts}) {
   const {data} = useApi(counts.success > 0 ? `executions?round=${id}&unusual=true&limit=${UNUSUAL}` : null, {topics: ["round"]});
   return useMemo(() => {
     const notes = new Map(data?.executions.map((run) => [run.id, run.unusual]));
-    return notes.size > 0 ? steps.map((step) => ({...step, unusual: notes.get(step.execution_id)})) : steps;
+    return steps.map((step) => (notes.has(step.execution_id) ? {...step, unusual: notes.get(step.execution_id)} : step));
   }, [steps, data]);
 }
 
