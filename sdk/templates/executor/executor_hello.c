@@ -57,8 +57,12 @@ static void *run_main(void *arg)
 {
     const struct run *run = (const struct run *)arg;
     const struct chronos_host_ops *host = run->host->ops;
-    struct chronos_result result = {sizeof(result), CHRONOS_OUTCOME_SUCCESS, -1, 0, 0, 0, 0, NULL, NULL, 0, NULL, 0};
     struct pollfd cancel = {run->cancel_fd, POLLIN, 0};
+    struct chronos_result result;
+    memset(&result, 0, sizeof(result)); /* also the members that later versions append */
+    result.struct_size = sizeof(result);
+    result.outcome = CHRONOS_OUTCOME_SUCCESS;
+    result.exit_code = -1;
     /* The actual work. Pass output on at once: people follow it. */
     host->output(run->host, run->token, CHRONOS_STREAM_STDOUT, run->text, strlen(run->text));
     host->log(run->host, CHRONOS_LOG_DEBUG, "said hello", strlen("said hello"));
