@@ -23,7 +23,7 @@ class Api(RunCase):
     def start_own_node(self, login=None, executors=None):
         """`login` is the user of a kubeconfig. The default is a token with the rights."""
         more = {"kubeconfig": str(self.cluster.kubeconfig(self.namespace, login))} if login else {}
-        self.node = self.enterContext(Node(settings(self.cluster, {self.namespace: None}, executors, **more)))
+        self.node = self.enterContext(Node(settings(self.cluster, {self.namespace: None}, executors, **more) + "storage: {executions_per_job: 1000}\n"))
         await_level(self.node)
 
     def requests(self, verb, resource):
