@@ -156,6 +156,7 @@ class Daily(CtlCase):
         self.assertIn("was sent\n", self.out(*words, "true"))
         self.assertRegex(self.ctl(*words, "exit 7", code=RUN_FAILED)[1], "was not sent: .* 7")
         self.assertEqual(self.job("nightly")["notify"], ["ops"])
+        self.assertEqual(self.node.get("/api/v1/notifiers/ops").json["tags"], {"notify": "ops"}, "it does not cover all jobs")
         self.out("job", "update", "nightly", "--command", "false")
         self.assertRegex(self.out("audit", "list", "nightly"), r"job\.update +job nightly +config/command: true -> false\n")
         self.out("job", "delete", "nightly")

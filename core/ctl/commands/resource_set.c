@@ -337,6 +337,21 @@ static int add_to_job(struct invocation *invocation, const char *text, const cha
     return code;
 }
 
+/* Without tags it would cover all jobs. The server gives it the tags of a token that has some. */
+static int limit_to_named_jobs(struct invocation *invocation, cJSON *notifier)
+{
+    cJSON *caller = NULL;
+    int code =
+        rest_json(invocation, NULL, &(struct request){.method = "GET", .path = "/api/v1/session"}, &caller, NULL);
+    if (code == EXIT_CODE_OK && cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(caller, "tags")) == 0) {
+        cJSON *tags = cJSON_CreateObject();
+        const bool is_whole = cJSON_AddStringToObject(tags, "notify", invocation->arguments.operands[0]) != NULL;
+        code = put(notifier, "tags", tags) && is_whole ? EXIT_CODE_OK : no_memory();
+    }
+    cJSON_Delete(caller);
+    return code;
+}
+
 static int set_notifier(struct invocation *invocation)
 {
     const struct arguments *arguments = &invocation->arguments;
@@ -352,6 +367,8 @@ static int set_notifier(struct invocation *invocation)
     code = put_notifier_flags(arguments, notifier);
     if (code == EXIT_CODE_OK && *etag == '\0' && !can_send(notifier))
         code = complain_of_no_destination();
+    if (code == EXIT_CODE_OK && *etag == '\0' && arguments_has(arguments, "job") && !arguments_has(arguments, "tag"))
+        code = limit_to_named_jobs(invocation, notifier);
     if (code == EXIT_CODE_OK)
         code = resource_store(invocation, KIND_NOTIFIER, arguments->operands[0], etag, notifier, NULL);
     cJSON_Delete(notifier);
@@ -491,7 +508,7 @@ static const struct flag flags_after_forms[] = {
     {"repeat", 0, FLAG_SWITCH, NULL, "tell each failure, not only the first one in a row"},
     {"last-lines", 0, FLAG_SWITCH, NULL, "add the last lines of output to the message about a failed run"},
     {"group-wait", 0, FLAG_DURATION, "DURATION", "events of this time form one message (default 10s)"},
-    {"job", 'j', FLAG_LIST, "JOB", "also add it to `notify` of this job; repeatable"},
+    {"job", 'j', FLAG_LIST, "JOB", "add it to this job; a new one covers no others, unless --tag; repeatable"},
     {"test", 0, FLAG_SWITCH, NULL, "then send a test notification; exit code 4 if its first attempt fails"},
     DOCUMENTS_FLAG,
     DRY_RUN_FLAG,
