@@ -281,6 +281,7 @@ class Hosts(PageCase):
         page.sees(f"{clean} is saved")
         page.press("Release to cron")
         page.press("Release 3 lines")
+        page.sees("(?s)What cron and systemd schedule.*order to give 3 lines back")  # only then the page has left the job
         self.go(f"jobs/{twin}", "Copies on 1 host")
         page.press("Delete")
         page.press("Leave the line a comment, so that nothing runs")
