@@ -53,7 +53,7 @@ static void failing_jobs(void **state)
     ask(METHOD_GET, ATTENTION, NULL, NULL);
     expect(
         200,
-        "{\"attention\":[],\"notifiers\":[],\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":0,\"health\":{");
+        "{\"attention\":[],\"notifiers\":[],\"unusual\":[],\"deadlines\":[],\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":0,\"health\":{");
     run(&a, RUN_SUCCESS, "");
     run(&a, RUN_FAILED, "first\n");
     run(&b, RUN_FAILED, "");
@@ -83,7 +83,7 @@ static void failing_jobs(void **state)
     ask(METHOD_GET, ATTENTION, NULL, NULL);
     expect(
         200,
-        "{\"attention\":[],\"notifiers\":[],\"counts\":{\"jobs\":2,\"enabled\":1,\"running\":0,\"attention\":0,\"health\":{");
+        "{\"attention\":[],\"notifiers\":[],\"unusual\":[],\"deadlines\":[],\"counts\":{\"jobs\":2,\"enabled\":1,\"running\":0,\"attention\":0,\"health\":{");
 }
 
 /* The same after a start, when the index does not know the first failure. */
