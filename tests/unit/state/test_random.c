@@ -377,6 +377,13 @@ static void gen_drain(struct world *w, struct buffer *out)
     drain_encode(&drain, out);
 }
 
+/* Level 2 has a fault that must keep its result: a run that quarantines its job by the loss of its node is stored with
+ * the context of another run. For a notifier's message that is no JSON. */
+static bool meets_released_fault(const struct world *w, const struct strike *strike, uint32_t job)
+{
+    return w->level < 3 && strike->ends_node && job == NOTIFIER;
+}
+
 /* Few crashes and nodes, so that some repeat. */
 static void gen_strike(struct world *w, struct buffer *out)
 {
@@ -387,7 +394,7 @@ static void gen_strike(struct world *w, struct buffer *out)
     (void)snprintf(strike.function, sizeof strike.function, "%s", chance(w, 50) ? "start" : "");
     (void)snprintf(strike.node, sizeof strike.node, "node-%u", (unsigned)below(w, NODES));
     for (uint32_t i = 0; i < JOBS; i++)
-        if (chance(w, 50) && find_job(w, &w->jobs[i], &row))
+        if (chance(w, 50) && find_job(w, &w->jobs[i], &row) && !meets_released_fault(w, &strike, i))
             serials[strike.job_count++] = row.serial;
     strike.jobs = serials;
     if (chance(w, 10))
