@@ -34,8 +34,8 @@ class Failover(PodCase):
 
     def survives(self, end_node):
         """The node of the run ends between two halves of the output."""
-        gate = self.enterContext(Gate())
-        run = self.start(script(f"seq 1 3000; {gate.wait}; seq 3001 6000; echo $CHRONOS_FENCING_NUMBER; exit 7"), locks=["db"],
+        gate, last = self.enterContext(Gate()), self.enterContext(Gate())
+        run = self.start(script(f"seq 1 3000; {gate.wait}; seq 3001 6000; echo $CHRONOS_FENCING_NUMBER; {last.wait}; exit 7"), locks=["db"],
                          on_node_loss="fail")
         self.prints(run, numbers(1, 3000))
         before, pod = self.while_open(run, lambda found: not found.get("detached") and found, "node"), self.pod(run)
@@ -45,6 +45,10 @@ class Failover(PodCase):
         self.while_open(run, lambda found: found.get("node_id") not in (None, victim.name) and not found.get("detached"), "takeover")
         self.assertEqual([found["metadata"]["uid"] for found in self.objects("pods", run)], [pod["metadata"]["uid"]])
         gate.open()
+        # On a starved node, containerd drops what it has not written when the container ends.
+        log = f"{kube.pod_path(pod)}/log?tailLines=1"
+        wait_for(lambda: self.cluster.request("GET", log).body == b"%d\n" % before["fencing_number"], "Kubernetes to have the whole log")
+        last.open()
         self.ends(run, "failed", exit_code=7, attempt=1, output_lost=None, started_at=before["started_at"], fencing_number=before["fencing_number"])
         self.assertEqual(self.output(run), numbers(1, 6000) + f"{before['fencing_number']}\n")
         self.assertEqual(len(gate.arrivals), 1)
