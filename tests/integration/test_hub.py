@@ -104,7 +104,7 @@ class OneNode(TestCase):
         self.assertEqual(self.node.get(f"/api/v1/executions/{sent}").json["status"], "running")
         with Swarm(word, prefix="stop-", joined=True, boot="other") as rebooted:
             self.assertEqual(self.node.ended(patient)["status"], "success")
-            self.assertEqual(rebooted.counts["refused"], 0)
+            self.assertEqual(rebooted.reach(up=1).counts["refused"], 0)
             self.assertEqual(self.node.execution(sent)["status"], "running")  # the lease still counts
 
     def test_a_crashed_machine_is_back_when_its_old_link_does_not_answer(self):
