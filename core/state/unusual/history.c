@@ -1,7 +1,9 @@
 /* Keeps the histories that runs are compared with. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "state/apply/hosts/hosts_internal.h"
+#include "state/selection.h"
 #include "state/unusual/apply_internal.h"
 #include "state/unusual/rows_internal.h"
 
@@ -79,25 +81,11 @@ static enum status judge(struct apply *a, struct subject s, const struct usual_r
 
 /* --- the begin of a history --- */
 
-/* The stored text from the end of the first `part` on; empty: it has none. Texts in it have no bare quotes. */
-static struct bytes after(struct bytes json, const char *part)
+/* -1: it is absent or null. */
+static int64_t number_of(struct bytes run, const char *key)
 {
-    const char *at = json.size > 0 ? memmem(json.data, json.size, part, strlen(part)) : NULL;
-    if (at == NULL)
-        return (struct bytes){NULL, 0};
-    at += strlen(part);
-    return (struct bytes){at, json.size - (size_t)(at - (const char *)json.data)};
-}
-
-/* -1: it begins with no number. */
-static int64_t number_at(struct bytes text)
-{
-    const char *digits = text.data;
-    int64_t number = 0;
-    size_t size = 0;
-    for (; size < text.size && size < 18 && digits[size] >= '0' && digits[size] <= '9'; size++)
-        number = number * 10 + digits[size] - '0';
-    return size > 0 ? number : -1;
+    const struct bytes text = document_member(run, key);
+    return text.size > 0 ? strtoll(text.data, NULL, 10) : -1; /* a comma follows */
 }
 
 bool usual_is_comparable(enum run_trigger trigger, struct bytes overrides)
@@ -108,13 +96,12 @@ bool usual_is_comparable(enum run_trigger trigger, struct bytes overrides)
 
 static bool read_earlier(const struct execution_row *row, struct usual_run *ret)
 {
+    static const char retry[] = "{\"attempt\":2"; /* texts in a run have no bare quotes */
     const struct bytes json = row->json;
-    *ret = (struct usual_run){row->scheduled_ms,
-                              {number_at(after(json, "\"duration_ms\":")),
-                               number_at(after(after(json, "\"output_truncated\":"), "\"output_bytes\":"))}};
+    *ret = (struct usual_run){row->scheduled_ms, {number_of(json, "duration_ms"), number_of(json, "output_bytes")}};
     return row->status == RUN_SUCCESS && row->trigger != TRIGGER_REPLAY &&
-           usual_is_comparable(row->trigger, row->overrides) &&
-           after(json, "\"status\":\"success\",\"reason\":null").size && after(json, "{\"attempt\":2").size == 0;
+           usual_is_comparable(row->trigger, row->overrides) && document_member(json, "reason").size == 0 &&
+           memmem(json.data, json.size, retry, strlen(retry)) == NULL;
 }
 
 /* A job on nodes has no rows until a run is not slight. They begin with the runs that retention has kept. */
