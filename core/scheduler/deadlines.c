@@ -143,7 +143,7 @@ struct look {
     const struct zone *zone;
 };
 
-/* Whoever reads the message may see the job that has the deadline, but perhaps no other step. */
+/* Names no other step, which may be outside the scope of the reader. */
 static void describe_outlook(struct look *look, const struct deadline_note *note, char *out, size_t size)
 {
     const struct outlook *outlook = &look->outlook;

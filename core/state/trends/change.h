@@ -15,7 +15,7 @@ struct trend_change {
 };
 
 /* The newest change, in either direction, by a quarter or more and by at least 100 ms that has lasted for three points.
- * Noise and a weekly pattern are none. `points`: at most TRENDS_DAYS_MAX, oldest first. False: there is none. */
+ * Noise and a weekly pattern are no change. `points`: at most TRENDS_DAYS_MAX, oldest first. False: no change. */
 bool trends_find_change(const struct trend_point *points, uint32_t count, struct trend_change *ret);
 
 #endif
