@@ -70,4 +70,10 @@ const char *status_title(enum status status); /* "The name is taken" */
 int status_http(enum status status);          /* 409 */
 bool status_retryable(enum status status);    /* can the same request succeed later? */
 
+/* For a caller to which something that is missing is no error. */
+static inline enum status or_absent(enum status status)
+{
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 #endif

@@ -34,7 +34,7 @@ static enum status read_deadline(struct deadline_reader *r, const struct deadlin
     r->last = (struct shown_deadline){.key = *key, .state = DEADLINE_VOID};
     enum status status = state_get_deadline(r->outlook.view, LINK_DEADLINE, key, &row, r->outlook.err);
     if (status != STATUS_OK || row.at_ms == 0 || !scope_has_job(r->outlook.view, key->serial, r->scope))
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+        return or_absent(status);
     const bool is_missed = row.state == DEADLINE_MISSED;
     outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = row.done_ms};
     if (row.state != DEADLINE_MET && (status = outlook_of_steps(&r->outlook, key, !is_missed, &outlook)) != STATUS_OK)
@@ -150,7 +150,7 @@ enum status deadline_append_to_run(struct deadline_reader *r, const struct id *e
     if (status == STATUS_OK && r->has_any)
         status = read_of_run(r, key);
     if (status != STATUS_OK || out->failed != STATUS_OK)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+        return or_absent(status);
     const struct shown_deadline *shown = r->has_any ? &r->last : &none;
     if (end_ms == 0 && shown->state == DEADLINE_VOID)
         return STATUS_OK;
@@ -187,7 +187,7 @@ enum status deadline_write_of_round(struct deadline_reader *r, const struct id *
             urgent = r->last;
     }
     write_members(r, expected_ms(&outlook), &urgent, w);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return or_absent(status);
 }
 
 /* --- the overview --- */
@@ -231,7 +231,7 @@ enum status deadline_alarms_read(struct deadline_reader *r, struct deadline_alar
             !is_switched_off(r, job.serial))
             add_alarm(ret, shown);
     }
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return or_absent(status);
 }
 
 enum status deadlines_append(struct state_view *view, const struct scope *scope, int64_t now_ms, struct buffer *out,

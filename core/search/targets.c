@@ -210,7 +210,7 @@ static enum status add_host_run(struct search *search, struct state_view *view, 
         target->is_newest = target->is_lost = false;
         target->absence = ABSENCE_UNKNOWN;
     }
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return or_absent(status);
 }
 
 /* Leaves after_host 0 if no host follows. */
@@ -225,7 +225,7 @@ static enum status add_hosts(struct search *search, struct state_view *view, str
             break;
         status = add_host_run(search, view, target, &run, err);
     }
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return or_absent(status);
 }
 
 /* --- the runs --- */

@@ -50,5 +50,5 @@ enum status unusual_append(struct state_view *view, const struct scope *scope, i
             status = unusual_find_older(view, &note, err);
     }
     json_array_end(&w);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return or_absent(status);
 }

@@ -14,7 +14,7 @@ static enum status executor_detaches(struct apply *a, const struct open_run *run
     struct node_row node;
     enum status status = key.size > 0 ? apply_get(a, STATE_NODES, key, &row) : STATUS_NOT_FOUND;
     if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+        return or_absent(status);
     if (node_row_decode(row, &node, a->err))
         return state_wrap_row(a->err, STATE_NODES, key);
     for (uint32_t i = 0; i < node.executor_count; i++)

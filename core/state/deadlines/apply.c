@@ -81,9 +81,9 @@ static enum status open_below(struct apply *a, const struct open_run *run)
             serials[count++] = child;
             status = open_deadline(a, run, child, spec.enabled ? spec.rules.deadline : 0);
         }
-        status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
+        status = or_absent(status);
     }
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return or_absent(status);
 }
 
 /* A run that repeats something has no deadline of its own: that of the first time stands. */
@@ -136,7 +136,7 @@ enum status deadlines_sweep(struct apply *a, const struct id *from, const struct
             (status = apply_get(a, STATE_OPEN, KEY_BYTES(key.round), &ignored)) == STATUS_NOT_FOUND)
             status = drop(a, LINK_DEADLINE, &key);
     }
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return or_absent(status);
 }
 
 /* --- DEADLINE --- */
@@ -160,7 +160,7 @@ static enum status raise_alarm(struct apply *a, const struct deadline_note *note
     struct job_spec spec;
     enum status status = glance_spec(a, note->key.serial, &spec);
     if (status || spec.rules.deadline == 0 || is_told)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+        return or_absent(status);
     const bool is_repeat = a->state->work.notifier_count > 0 && note_telling(&row, alarm);
     row.round = note->key.round;
     status = save(a, LINK_DEADLINE_ALARM, &note->key, &row);

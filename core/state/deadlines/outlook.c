@@ -21,11 +21,6 @@ static int64_t later(int64_t a_ms, int64_t b_ms)
     return a_ms > b_ms ? a_ms : b_ms;
 }
 
-static enum status or_absent(enum status status)
-{
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
-
 /* --- usual times; -1: unknown --- */
 
 static void insert_duration(struct bytes run, int64_t *sorted, uint32_t *count)

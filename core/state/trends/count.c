@@ -15,7 +15,7 @@ static enum status load_day(struct apply *a, uint64_t serial, uint32_t day, stru
     if (status) {
         ret->size = 0;
         trend_row_init(&ret->row);
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+        return or_absent(status);
     }
     ret->size = sizeof ret->key + bytes.size;
     status = trend_row_decode(bytes, &ret->row, a->err);

@@ -10,7 +10,7 @@ static enum status delete_row(struct apply *a, uint32_t day, uint64_t serial)
     struct bytes row;
     enum status status = apply_get(a, STATE_TRENDS, KEY_BYTES(key), &row);
     if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+        return or_absent(status);
     if (a->state->work.trends_bytes < sizeof key + row.size)
         return error_set(a->err, STATUS_CORRUPT, "trends hold more than is counted");
     a->state->work.trends_bytes -= sizeof key + row.size;
@@ -80,5 +80,5 @@ enum status trends_sweep(struct apply *a, bool *ret_more)
             status = delete_span(a, serial, span);
     }
     *ret_more = work >= SWEEP_DELETE_MAX;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return or_absent(status);
 }

@@ -11,11 +11,6 @@ struct job_spec autonomous_job(const char *name, const char *pattern, bool on_al
     return spec;
 }
 
-static enum status or_absent(enum status status)
-{
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
-
 struct job_row job_of(struct world *w, const struct id *job)
 {
     struct job_row row = {.version = 0};

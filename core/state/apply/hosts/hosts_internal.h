@@ -26,11 +26,6 @@ struct rollout {
     struct bytes outputs; /* of a success that this entry reports; borrowed from it */
 };
 
-static inline enum status or_absent(enum status status)
-{
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
-
 /* The first names of some hosts, for a message: "web-1, web-2, ...". */
 struct host_names {
     char text[RUN_ERROR_MAX - 100];
