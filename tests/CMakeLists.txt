@@ -2,6 +2,7 @@
 set(Python3_ROOT_DIR /usr)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
+add_subdirectory(clock)
 # Unit tests: one folder for each module, built with that module.
 foreach(module ${modules})
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${module}/CMakeLists.txt)
@@ -38,6 +39,10 @@ if(CMAKE_SIZEOF_VOID_P EQUAL 8) # as the baseline
   foreach(gate check languages test_gates)
     add_test(NAME abi.${gate} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/abi/gates/${gate}.py ${PROJECT_SOURCE_DIR})
   endforeach()
+endif()
+if(TARGET chronos)
+  add_test(NAME lint.clock COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/clock_check.py ${PROJECT_SOURCE_DIR}
+    $<TARGET_FILE:chronos> $<TARGET_FILE:chronos-agent> $<TARGET_FILE:chronosctl> $<TARGET_FILE:chronos-plugin-host>)
 endif()
 if(TARGET chronos_api)
   add_test(NAME lint.api_calls COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/api_calls_check.py ${CMAKE_NM} "$<TARGET_OBJECTS:chronos_api>")

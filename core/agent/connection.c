@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <sys/utsname.h>
 
-#include "agent/clocks.h"
 #include "agent/keeper.h"
 #include "agent/machine.h"
 #include "agent/text.h"
 #include "base/service_manager.h"
+#include "base/system_clock.h"
 
 /* Timeouts. A host with a lease gives a node less time, so that it can try another before the lease ends. */
 static const struct patience {
@@ -32,7 +32,7 @@ void connection_init(struct connection *connection)
 {
     uint64_t seed;
     random_bytes_secure(&seed, sizeof seed);
-    *connection = (struct connection){.changed_ms = boottime_ms()};
+    *connection = (struct connection){.changed_ms = clock_boot_ms()};
     uplink_init(&connection->uplink);
     redial_init(&connection->redial, seed);
 }
@@ -87,10 +87,10 @@ static void note_trouble(struct connection *connection, enum trouble trouble, co
 static void wait_for(struct connection *connection, int64_t wait_ms)
 {
     if (connection->stage == CONNECTION_UP)
-        connection->changed_ms = boottime_ms();
+        connection->changed_ms = clock_boot_ms();
     uplink_close(&connection->uplink);
     connection->stage = CONNECTION_WAITING;
-    connection->deadline_ms = boottime_ms() + wait_ms;
+    connection->deadline_ms = clock_boot_ms() + wait_ms;
 }
 
 static int64_t next_wait_ms(struct connection *connection, enum urgency urgency)
@@ -152,7 +152,7 @@ static void dial(struct keeper *keeper)
     redial_take(&connection->redial, &keeper->identity);
     memcpy(connection->seed, keeper->identity.seed, sizeof connection->seed);
     connection->stage = CONNECTION_DIALING;
-    connection->deadline_ms = boottime_ms() + RESOLVE_MS + patience->connect_ms + patience->handshake_ms;
+    connection->deadline_ms = clock_boot_ms() + RESOLVE_MS + patience->connect_ms + patience->handshake_ms;
     struct uplink_call call = {
         .target = connection->redial.target,
         .identity = &keeper->identity,
@@ -168,7 +168,7 @@ static void dial(struct keeper *keeper)
 static void greet(struct keeper *keeper)
 {
     struct connection *connection = &keeper->connection;
-    struct link_hello hello = {.level = LINK_LEVEL, .now_boot_ms = boottime_ms()};
+    struct link_hello hello = {.level = LINK_LEVEL, .now_boot_ms = clock_boot_ms()};
     struct buffer open;
     buffer_init(&open, LINK_OPEN_MAX * LINK_OPEN_SIZE);
     held_list_open(&keeper->held, &open);
@@ -215,10 +215,10 @@ static void take_welcome(struct keeper *keeper, const struct link_welcome *welco
         fail(keeper, TROUBLE_BUSY, "a node of this name was removed; if this is a restored cluster, join it again");
         return;
     }
-    connection->clock_ahead_ms = welcome->wall_ms != 0 ? walltime_ms() - welcome->wall_ms : 0;
+    connection->clock_ahead_ms = welcome->wall_ms != 0 ? clock_wall_ms() - welcome->wall_ms : 0;
     learn(keeper, welcome);
     connection->stage = CONNECTION_UP;
-    connection->changed_ms = boottime_ms();
+    connection->changed_ms = clock_boot_ms();
     connection->trouble = TROUBLE_NONE;
     connection->unanswered_ms = 0;
     connection->beat_every_ms = LINK_BEAT_MS;
@@ -250,7 +250,7 @@ static void beat(struct keeper *keeper)
 {
     struct connection *connection = &keeper->connection;
     double load = 0;
-    struct link_beat message = {.now_boot_ms = boottime_ms(), .running = keeper_running(keeper)};
+    struct link_beat message = {.now_boot_ms = clock_boot_ms(), .running = keeper_running(keeper)};
     if (getloadavg(&load, 1) == 1)
         message.load_thousandths = (uint32_t)(load * 1000);
     uplink_send(&connection->uplink, LINK_BEAT, &message);
@@ -329,7 +329,7 @@ static int64_t answer_due_ms(const struct keeper *keeper)
 int64_t connection_work(struct keeper *keeper)
 {
     struct connection *connection = &keeper->connection;
-    int64_t now_ms = boottime_ms();
+    int64_t now_ms = clock_boot_ms();
     if (connection->stage == CONNECTION_UP) {
         if (now_ms >= answer_due_ms(keeper))
             fail(keeper, TROUBLE_ROUTE, "the node has stopped answering");

@@ -7,10 +7,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "agent/clocks.h"
 #include "agent/dial.h"
 #include "agent/keeper.h"
 #include "agent/sockets.h"
+#include "base/system_clock.h"
 
 enum { REQUEST_MS = 5000, ANSWER_MS = 20 * 1000, ANSWER_MAX = 64 << 10, BACKLOG = 16, RUNS_SHOWN = 10 };
 
@@ -55,7 +55,7 @@ struct pollfd control_pollfd(const struct control *control)
 
 int64_t control_work(struct control *control)
 {
-    if (control->client >= 0 && boottime_ms() >= control->deadline_ms)
+    if (control->client >= 0 && clock_boot_ms() >= control->deadline_ms)
         fd_close(&control->client);
     return control->client >= 0 ? control->deadline_ms : INT64_MAX;
 }
@@ -97,7 +97,7 @@ static void write_link(const struct connection *connection, struct json_writer *
     static const char *const troubles[] = {NULL, "name", "route", "busy", "key", "refusal"};
     bool is_up = connection->stage == CONNECTION_UP;
     json_member_string(w, "state", is_up ? "connected" : connection->trouble >= TROUBLE_KEY ? "refused" : "connecting");
-    json_member_time(w, "since", walltime_ms() - (boottime_ms() - connection->changed_ms));
+    json_member_time(w, "since", clock_wall_ms() - (clock_boot_ms() - connection->changed_ms));
     if (is_up) {
         json_member_string(w, "node", connection->node);
         json_member_string(w, "address", connection->redial.target);
@@ -107,7 +107,7 @@ static void write_link(const struct connection *connection, struct json_writer *
         json_member_string(w, "message", connection->message);
     }
     if (connection->stage == CONNECTION_WAITING)
-        json_member_int(w, "next_try_ms", connection->deadline_ms - boottime_ms());
+        json_member_int(w, "next_try_ms", connection->deadline_ms - clock_boot_ms());
 }
 
 static void write_names(const char *key, const struct allowed *list, struct json_writer *w)
@@ -162,7 +162,7 @@ void control_handle(struct keeper *keeper)
     char request = 0;
     if (control->client < 0) {
         control->client = accept4(control->listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-        control->deadline_ms = boottime_ms() + REQUEST_MS;
+        control->deadline_ms = clock_boot_ms() + REQUEST_MS;
         return;
     }
     if (recv(control->client, &request, 1, 0) == 1) {
@@ -179,7 +179,7 @@ void control_handle(struct keeper *keeper)
 
 static enum status exchange(int fd, char request, struct buffer *text, struct error *err)
 {
-    int64_t deadline_ms = boottime_ms() + ANSWER_MS;
+    int64_t deadline_ms = clock_boot_ms() + ANSWER_MS;
     char piece[4096];
     ssize_t size = fd_send_all(fd, (struct bytes){&request, 1}, deadline_ms);
     while (size > 0) {

@@ -10,10 +10,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "agent/clocks.h"
 #include "agent/proxy.h"
 #include "agent/sockets.h"
 #include "base/id.h"
+#include "base/system_clock.h"
 
 enum { ADDRESSES_MAX = 16, CONNECT_MIN_MS = 1500 /* for each address: one SYN may be lost */ };
 
@@ -44,8 +44,8 @@ static int connect_to_any(const struct addrinfo *list, int64_t deadline_ms)
         addresses[count++] = list;
     random_bytes_secure(&first, sizeof first);
     int result = -ENETUNREACH;
-    for (uint32_t i = 0; i < count && result < 0 && (i == 0 || boottime_ms() < deadline_ms); i++) {
-        int64_t now_ms = boottime_ms(), share_ms = (deadline_ms - now_ms) / (count - i);
+    for (uint32_t i = 0; i < count && result < 0 && (i == 0 || clock_boot_ms() < deadline_ms); i++) {
+        int64_t now_ms = clock_boot_ms(), share_ms = (deadline_ms - now_ms) / (count - i);
         int fd = connect_to(addresses[(first % count + i) % count],
                             now_ms + (share_ms > CONNECT_MIN_MS ? share_ms : CONNECT_MIN_MS));
         if (fd != -ENETUNREACH && fd != -EADDRNOTAVAIL && fd != -EAFNOSUPPORT) /* a host without IPv6 */
@@ -70,11 +70,11 @@ static enum status dial_address(const struct address *address, int64_t deadline_
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV}, *list;
     char port[8];
     (void)snprintf(port, sizeof port, "%u", address->port);
-    int64_t began_ms = boottime_ms();
+    int64_t began_ms = clock_boot_ms();
     int code = getaddrinfo(address->host, port, &hints, &list);
     if (code != 0)
         return error_set(err, STATUS_NOT_FOUND, "the name does not resolve (%s); check DNS", gai_strerror(code));
-    int fd = connect_to_any(list, deadline_ms + boottime_ms() - began_ms); /* a slow resolver is not a dead node */
+    int fd = connect_to_any(list, deadline_ms + clock_boot_ms() - began_ms); /* a slow resolver is not a dead node */
     freeaddrinfo(list);
     if (fd < 0)
         return explain_connect(-fd, err);

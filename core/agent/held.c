@@ -4,10 +4,10 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
-#include "agent/clocks.h"
 #include "agent/keeper.h"
 #include "agent/sockets.h"
 #include "agent/supervisor/supervisor.h"
+#include "base/system_clock.h"
 
 /* A short run ends before the first look, and costs one report. A silent one is looked at less and less. */
 enum { LOOK_FIRST_MS = 50, LOOK_MAX_MS = 1000 };
@@ -62,7 +62,7 @@ struct held *held_append(struct held_list *list)
         return NULL;
     held->index = held->watch = -1;
     held->look_every_ms = LOOK_FIRST_MS;
-    held->look_ms = boottime_ms() + LOOK_FIRST_MS;
+    held->look_ms = clock_boot_ms() + LOOK_FIRST_MS;
     while (*end != NULL)
         end = &(*end)->next;
     *end = held;
@@ -130,7 +130,7 @@ uint32_t held_running(const struct held_list *list)
 bool held_has_lease(const struct held_list *list)
 {
     for (const struct held *held = list->first; held != NULL; held = held->next)
-        if (held->record.has_lease && (held->watch >= 0 || boottime_ms() < held->look_ms + LINK_SILENCE_MS))
+        if (held->record.has_lease && (held->watch >= 0 || clock_boot_ms() < held->look_ms + LINK_SILENCE_MS))
             return true;
     return false;
 }
@@ -221,7 +221,7 @@ static void take_end(const struct held_list *list, struct held *held)
     char run[ID_TEXT_SIZE];
     struct journal_record record = held->record;
     fd_close(&held->watch);
-    held->look_ms = boottime_ms();
+    held->look_ms = clock_boot_ms();
     held_describe(list, &record);
     id_format("exec_", &record.execution, run);
     LOG_INFO("run ended", LOG_STRING("job", record.job), LOG_STRING("run", run), LOG_U64("attempt", record.attempt),
@@ -246,11 +246,11 @@ static bool send_result(struct keeper *keeper, struct held *held)
     if (!has_ended(&state))
         return false;
     if (held->reported_ms == 0)
-        held->reported_ms = boottime_ms();
+        held->reported_ms = clock_boot_ms();
     uplink_send(&keeper->connection.uplink, LINK_REPORT,
                 &(struct link_report){.report = state.report,
                                       .stream_bytes = state.needs_store ? state.output_size : 0,
-                                      .waited_ms = boottime_ms() - held->reported_ms});
+                                      .waited_ms = clock_boot_ms() - held->reported_ms});
     held->is_result_sent = true;
     held->wanted_bytes = held->sent_bytes;
     return true;
@@ -269,7 +269,7 @@ static void follow(struct keeper *keeper, struct held *held)
         held->wanted_bytes = state.output_size;
         held->look_every_ms = SUPERVISOR_OUTPUT_EVERY_MS;
     }
-    held->look_ms = boottime_ms() + held->look_every_ms;
+    held->look_ms = clock_boot_ms() + held->look_every_ms;
 }
 
 static void send_piece(struct keeper *keeper, struct held *held)
@@ -302,9 +302,9 @@ static int64_t report(struct keeper *keeper, struct held *held)
 {
     if (held->watch < 0 && !held->is_result_sent && !send_result(keeper, held)) {
         held->watch = supervisor_watch(slot_of(&keeper->held, &held->record));
-        return boottime_ms() + LOOK_MAX_MS;
+        return clock_boot_ms() + LOOK_MAX_MS;
     }
-    if (held->watch >= 0 && boottime_ms() >= held->look_ms)
+    if (held->watch >= 0 && clock_boot_ms() >= held->look_ms)
         follow(keeper, held);
     return held->watch >= 0 ? held->look_ms : INT64_MAX;
 }

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "agent/clocks.h"
 #include "agent/keeper.h"
 #include "agent/supervisor/supervisor.h"
 #include "agent/text.h"
+#include "base/system_clock.h"
 
 /* Slots are made ahead of need, so that so many runs start on a full disk. */
 enum { SPARE_SLOTS = 8, SLOTS_MAX = 2 * LINK_OPEN_MAX };
@@ -99,7 +99,7 @@ enum status held_launch(struct keeper *keeper, struct supervisor_slot slot, cons
 /* Why the cluster gets the attempt back, to place it again; NULL: it does not. */
 static const char *release_cause(const struct keeper *keeper, const struct link_assign *assign)
 {
-    int64_t now_ms = boottime_ms();
+    int64_t now_ms = clock_boot_ms();
     if (keeper->journal.is_paused)
         return "the host is paused";
     if (now_ms > assign->latest_start_boot_ms)
@@ -169,7 +169,7 @@ void held_assign(struct keeper *keeper, const struct link_assign *assign)
         .attempt = assign->attempt.number,
         .is_open = true,
         .has_lease = assign->lease_boot_ms != 0,
-        .taken_ms = walltime_ms(),
+        .taken_ms = clock_wall_ms(),
         .exit_code = -1,
     };
     keeper->held.needs_upkeep = true;

@@ -2,11 +2,11 @@
 
 #include <stdio.h>
 
-#include "agent/clocks.h"
 #include "agent/connection.h"
 #include "agent/exit.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
+#include "base/system_clock.h"
 
 enum { CONNECT_MS = 5000, HANDSHAKE_MS = 10 * 1000, CALL_MS = 60 * 1000 };
 
@@ -36,14 +36,14 @@ static enum status take_refusal(struct call *call, const struct link_refusal *re
 static enum status converse(struct call *call, struct error *err)
 {
     struct link_message message;
-    int64_t deadline_ms = boottime_ms() + CALL_MS;
+    int64_t deadline_ms = clock_boot_ms() + CALL_MS;
     bool is_asked = false;
     for (;;) {
         enum uplink_event event = uplink_next(&call->uplink, &message, err);
         if (event == UPLINK_FAILED)
             return is_asked ? STATUS_BUSY : err->code == STATUS_UNAUTHENTICATED ? STATUS_IO : err->code;
         if (event == UPLINK_OPENED) {
-            call->hello.now_boot_ms = boottime_ms();
+            call->hello.now_boot_ms = clock_boot_ms();
             deadline_ms = call->hello.now_boot_ms + LINK_WELCOME_MS;
             uplink_send(&call->uplink, LINK_JOIN, &call->hello);
             is_asked = true;
@@ -123,10 +123,10 @@ int join_call(struct identity *identity, const struct settings *settings, const 
     memcpy(call.hello.secret, secret, LINK_SECRET_SIZE);
     memcpy(call.hello.machine, identity->machine_digest, sizeof call.hello.machine);
     facts_collect(settings, false, &call.hello.facts);
-    int64_t deadline_ms = boottime_ms() + JOIN_PATIENCE_MS;
+    int64_t deadline_ms = clock_boot_ms() + JOIN_PATIENCE_MS;
     enum status status;
-    while ((status = try_all(&call, &err)) == STATUS_BUSY && boottime_ms() < deadline_ms)
-        (void)poll(NULL, 0, (int)redial_after_failure(&call.redial, URGENCY_OPEN));
+    while ((status = try_all(&call, &err)) == STATUS_BUSY && clock_boot_ms() < deadline_ms)
+        (void)clock_poll(NULL, 0, redial_after_failure(&call.redial, URGENCY_OPEN));
     *ret_proxied = settings_proxy_for(settings, call.redial.target)[0] != '\0';
     int code = conclude(&call, status, &err);
     uplink_deinit(&call.uplink);

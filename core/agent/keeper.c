@@ -1,7 +1,6 @@
 #include "agent/keeper.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/signalfd.h>
@@ -9,12 +8,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agent/clocks.h"
 #include "agent/exit.h"
 #include "agent/machine.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
 #include "base/service_manager.h"
+#include "base/system_clock.h"
 
 enum { AT_SIGNALS, AT_LINK, AT_INVENTORY, AT_CONTROL, AT_HELD };
 
@@ -96,8 +95,8 @@ static bool wait_and_handle(struct keeper *keeper, int64_t until_ms)
     fds[AT_CONTROL] = control_pollfd(&keeper->control);
     uint32_t count = held_pollfds(&keeper->held, fds + AT_HELD);
     uint32_t of_copies = copies_pollfds(keeper->autonomy.copies, fds + AT_HELD + count);
-    int64_t left_ms = earlier(until_ms - boottime_ms(), INT_MAX);
-    if (poll(fds, AT_HELD + count + of_copies, left_ms > 0 ? (int)left_ms : 0) <= 0)
+    int64_t left_ms = until_ms - clock_boot_ms();
+    if (clock_poll(fds, AT_HELD + count + of_copies, left_ms > 0 ? left_ms : 0) <= 0)
         return true;
     held_handle(keeper, fds + AT_HELD, count); /* first, because messages change the list */
     copies_handle(keeper->autonomy.copies, fds + AT_HELD + count, of_copies);
@@ -114,9 +113,9 @@ static void loop(struct keeper *keeper)
 {
     int64_t watchdog_ms = service_manager_feed_ms(), feed_ms = watchdog_ms > 0 ? 0 : INT64_MAX;
     do {
-        if (boottime_ms() >= feed_ms) {
+        if (clock_boot_ms() >= feed_ms) {
             (void)service_manager_tell("WATCHDOG=1");
-            feed_ms = boottime_ms() + watchdog_ms;
+            feed_ms = clock_boot_ms() + watchdog_ms;
         }
     } while (wait_and_handle(keeper, earlier(work(keeper), feed_ms)));
 }

@@ -1,5 +1,5 @@
 /* The keeper: the process of `chronos agent run`. It owns the files, decides what starts, and speaks the protocol
- * (docs/internals/agents.md). One thread with poll(2); times are boottime_ms.
+ * (docs/internals/agents.md). One thread with poll(2); times are clock_boot_ms.
  *
  *   keeper.c       start, loop and stop
  *   connection.c   dials, greets and beats

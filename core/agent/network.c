@@ -9,12 +9,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/clocks.h"
 #include "agent/dial.h"
 #include "agent/exit.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
 #include "agent/user.h"
+#include "base/system_clock.h"
 #include "link/session.h"
 
 enum { PIECE_SIZE = 16 << 10, BUFFER_MAX = 256 << 10, FLUSH_MS = 5000 };
@@ -108,12 +108,12 @@ static enum status open_link(struct network *network, const struct network_order
 {
     if (make_context(network, order, err) != STATUS_OK ||
         (relay->node < 0 &&
-         dial_tcp(order->target, order->proxy, boottime_ms() + order->connect_ms, &relay->node, err) != STATUS_OK) ||
+         dial_tcp(order->target, order->proxy, clock_boot_ms() + order->connect_ms, &relay->node, err) != STATUS_OK) ||
         link_session_new(network->context, network->session, &relay->session, err) != STATUS_OK)
         return err->code;
     /* A beat must not wait behind megabytes of output. */
     (void)setsockopt(relay->node, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){PIECE_SIZE}, sizeof(int));
-    return shake_hands(relay, boottime_ms() + order->handshake_ms, err);
+    return shake_hands(relay, clock_boot_ms() + order->handshake_ms, err);
 }
 
 static bool read_keeper(struct relay *relay)
@@ -150,7 +150,7 @@ static void relay_all(struct relay *relay)
         if (!has_plain && (fds[1].revents & ~POLLOUT) && read_node(relay, &err) != STATUS_OK)
             break;
     }
-    (void)fd_send_all(relay->keeper, buffer_bytes(&relay->plain), boottime_ms() + FLUSH_MS);
+    (void)fd_send_all(relay->keeper, buffer_bytes(&relay->plain), clock_boot_ms() + FLUSH_MS);
 }
 
 /* `failure`: NULL, or why this process must not dial. */
@@ -166,7 +166,7 @@ static void serve(struct network *network, const struct network_order *order, co
         result.status = open_link(network, order, &relay, &err);
     if (result.status != STATUS_OK)
         TEXT_COPY(result.message, failure != NULL ? failure->message : err.message);
-    if (fd_send_all(relay.keeper, (struct bytes){&result, sizeof result}, boottime_ms() + FLUSH_MS) &&
+    if (fd_send_all(relay.keeper, (struct bytes){&result, sizeof result}, clock_boot_ms() + FLUSH_MS) &&
         result.status == STATUS_OK)
         relay_all(&relay);
     link_session_free(result.status == STATUS_OK ? network->session : relay.session);

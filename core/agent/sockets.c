@@ -1,18 +1,16 @@
 #include "agent/sockets.h"
 
 #include <errno.h>
-#include <limits.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/clocks.h"
+#include "base/system_clock.h"
 
 bool fd_wait(int fd, short events, int64_t deadline_ms)
 {
-    for (int64_t left_ms; (left_ms = deadline_ms - boottime_ms()) > 0;)
-        if (poll(&(struct pollfd){.fd = fd, .events = events}, 1, left_ms < INT_MAX ? (int)left_ms : INT_MAX) > 0)
+    for (int64_t left_ms; (left_ms = deadline_ms - clock_boot_ms()) > 0;)
+        if (clock_poll(&(struct pollfd){.fd = fd, .events = events}, 1, left_ms) > 0)
             return true;
     errno = ETIMEDOUT;
     return false;

@@ -7,7 +7,7 @@
 
 #include "base/buffer.h"
 
-/* Waits for poll(2) events until `deadline_ms` of boottime_ms. False: the time is over. */
+/* Waits for poll(2) events until `deadline_ms` of clock_boot_ms. False: the time is over. */
 bool fd_wait(int fd, short events, int64_t deadline_ms);
 /* Sends all bytes on a nonblocking socket. False sets errno, to ETIMEDOUT at the deadline. */
 bool fd_send_all(int fd, struct bytes data, int64_t deadline_ms);

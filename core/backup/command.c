@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 
 enum {
     PIECE_SIZE = 64 * 1024,
@@ -91,20 +92,15 @@ struct watching {
     int64_t asked_ms; /* when the command was asked to end; 0: it was not */
 };
 
-static int64_t now_ms(void)
-{
-    return (int64_t)(clock_system.monotonic_ns(clock_system.arg) / 1000000);
-}
-
 static void follow_stop(struct watching *watching)
 {
     const struct backup_stop *stop = watching->command->stop;
     if (!atomic_load(&stop->is_wanted))
         return;
     if (watching->asked_ms == 0) {
-        watching->asked_ms = now_ms();
+        watching->asked_ms = clock_monotonic_ms();
         (void)kill(-watching->pid, SIGTERM); /* fails only if it has just ended */
-    } else if (now_ms() - watching->asked_ms >= atomic_load(&stop->grace_ms)) {
+    } else if (clock_monotonic_ms() - watching->asked_ms >= atomic_load(&stop->grace_ms)) {
         (void)kill(-watching->pid, SIGKILL);
     }
 }
@@ -114,7 +110,7 @@ static bool read_output(struct watching *watching, int wait_ms)
 {
     char piece[PIECE_SIZE];
     struct pollfd poller = {.fd = watching->output, .events = POLLIN};
-    if (poll(&poller, 1, wait_ms) <= 0 || watching->output < 0)
+    if (clock_poll(&poller, 1, wait_ms) <= 0 || watching->output < 0)
         return false;
     ssize_t got = read(watching->output, piece, sizeof piece);
     if (got > 0) {

@@ -13,6 +13,7 @@
 #include "backup/folder.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/system_clock.h"
 #include "base/wake.h"
 #include "cluster/members.h"
 #include "options/schema.h"
@@ -246,9 +247,9 @@ static int32_t start(void *self, const struct chronos_run *run, struct chronos_e
     bool was_busy = executor.is_busy;
     if (!was_busy) {
         executor.is_busy = true;
-        executor.run = (struct run){.token = run->run_token,
-                                    .named_ms = is_of_slot(run->trigger) ? run->scheduled_unix_ns / 1000000
-                                                                         : clock_system.wall_ms(clock_system.arg)};
+        executor.run =
+            (struct run){.token = run->run_token,
+                         .named_ms = is_of_slot(run->trigger) ? run->scheduled_unix_ns / 1000000 : clock_wall_ms()};
         atomic_store(&executor.stop.is_wanted, false);
     }
     wake_unlock(&executor.wake);

@@ -3,9 +3,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/buffer.h"
+#include "base/system_clock.h"
 
 enum { MS_PER_SECOND = 1000, SECONDS_PER_DAY = 86400, QUOTED_MAX = 48 };
 static const int64_t ms_per_day = (int64_t)SECONDS_PER_DAY * MS_PER_SECOND;
@@ -13,17 +13,13 @@ static const int64_t ms_per_day = (int64_t)SECONDS_PER_DAY * MS_PER_SECOND;
 static int64_t system_wall_ms(void *arg)
 {
     (void)arg;
-    struct timespec now;
-    (void)clock_gettime(CLOCK_REALTIME, &now); /* cannot fail for this clock and a valid pointer */
-    return (int64_t)now.tv_sec * MS_PER_SECOND + now.tv_nsec / 1000000;
+    return clock_wall_ms();
 }
 
 static uint64_t system_monotonic_ns(void *arg)
 {
     (void)arg;
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now); /* as above */
-    return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
+    return clock_monotonic_ns();
 }
 
 const struct clock clock_system = {.wall_ms = system_wall_ms, .monotonic_ns = system_monotonic_ns};

@@ -16,6 +16,7 @@
 #include "base/buffer.h"
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/system_clock.h"
 
 /* A pipe takes a write of at most PIPE_BUF completely or not at all (POSIX, write), so lines never mix. */
 enum { LINE_SIZE = PIPE_BUF, VALUE_MAX = 1024, TRAILER_ROOM = 32 };
@@ -222,7 +223,7 @@ static void add_field(struct line *line, const struct log_field *field, bool jso
 static void add_head(struct line *line, enum log_level level, const char *event, bool json)
 {
     char now[TIME_TEXT_SIZE];
-    time_format(clock_system.wall_ms(clock_system.arg), now);
+    time_format(clock_wall_ms(), now);
     if (atomic_load(&logger.to_journal))
         add_string(line, levels[level].priority);
     add_string(line, json ? "{\"time\":\"" : "");

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 
 enum { BAR_WIDTH = 20, PAUSE_MS = 100, AMOUNT_SIZE = 32 };
 
@@ -29,7 +30,7 @@ static void format_amount(const struct progress *progress, uint64_t amount, char
 
 void progress_show(struct progress *progress, uint64_t at)
 {
-    int64_t now_ms = (int64_t)(clock_system.monotonic_ns(clock_system.arg) / 1000000);
+    int64_t now_ms = clock_monotonic_ms();
     char done[AMOUNT_SIZE], all[AMOUNT_SIZE], bar[BAR_WIDTH + 1];
     const char *unit = progress->unit == PROGRESS_BYTES ? " MiB" : "";
     if (!progress->is_wanted || now_ms - progress->shown_ms < PAUSE_MS)

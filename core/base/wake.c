@@ -1,10 +1,11 @@
 #include "base/wake.h"
 
 #include <assert.h>
-#include <poll.h>
 #include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "base/system_clock.h"
 
 void wake_init(struct wake *wake)
 {
@@ -57,19 +58,10 @@ void wake_signal_all(struct wake *wake)
 
 void wake_wait(struct wake *wake, int64_t ms)
 {
-    struct timespec until;
-    if (ms < 0) {
+    if (ms < 0)
         (void)pthread_cond_wait(&wake->condition, &wake->mutex);
-        return;
-    }
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += (time_t)(ms / 1000);
-    until.tv_nsec += (long)(ms % 1000) * 1000000L;
-    if (until.tv_nsec >= 1000000000L) {
-        until.tv_nsec -= 1000000000L;
-        until.tv_sec++;
-    }
-    (void)pthread_cond_timedwait(&wake->condition, &wake->mutex, &until);
+    else
+        clock_wait_condition(&wake->condition, &wake->mutex, ms);
 }
 
 bool wake_wait_or_read(struct wake *wake, int fd, int ms)
@@ -82,7 +74,7 @@ bool wake_wait_or_read(struct wake *wake, int fd, int ms)
     if (wake->event_fd < 0 && ms != 0) /* no descriptor is left */
         ms = WITHOUT_EVENTS_MS;
     wake_unlock(wake);
-    (void)poll(ready, 2, ms); /* after a signal the caller comes again */
+    (void)clock_poll(ready, 2, ms); /* after a signal the caller comes again */
     wake_lock(wake);
     if (ready[0].revents != 0)
         (void)eventfd_read(wake->event_fd, &count); /* it is readable */

@@ -4,10 +4,11 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include "base/logging.h"
+#include "base/system_clock.h"
+#include "base/timer.h"
 #include "base/turn.h"
 #include "cluster/cluster_internal.h"
 #include "state/command.h"
@@ -73,26 +74,17 @@ static void run_leader(struct cluster *cluster)
     if (delay == 0 && turn_is_long())
         delay = 1;                        /* libuv before 1.45 runs a timer of 0 ms again within the same turn */
     uv_update_time(cluster->config.loop); /* the timer counts from the loop's time, which may be old */
-    (void)uv_timer_start(&cluster->leader_timer, on_leader_timer, (uint64_t)delay, 0);
-}
-
-static void arm_clock_steps(struct cluster *cluster)
-{
-    struct itimerspec far = {.it_value = {.tv_sec = INT32_MAX}};
-    /* If this fails, a clock step is noticed at the next timer instead of at once. */
-    (void)timerfd_settime(cluster->clock_fd, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &far, NULL);
+    timer_start(&cluster->leader_timer, on_leader_timer, (uint64_t)delay, 0);
 }
 
 static void on_clock_step(uv_poll_t *poll, int status, int events)
 {
     struct cluster *cluster = poll->data;
-    uint64_t expirations;
     (void)status;
     (void)events;
-    if (read(cluster->clock_fd, &expirations, sizeof expirations) < 0 && errno == ECANCELED)
+    if (clock_watch_take(cluster->clock_fd))
         LOG_WARN("the wall clock was changed");
     consensus_check_clock(cluster->consensus);
-    arm_clock_steps(cluster);
     run_leader(cluster);
 }
 
@@ -422,7 +414,6 @@ static void init_handles(struct cluster *cluster)
         handles[i]->data = cluster;
         uv_unref(handles[i]);
     }
-    arm_clock_steps(cluster);
 }
 
 enum status cluster_start(struct cluster *cluster, struct error *err)
@@ -430,7 +421,7 @@ enum status cluster_start(struct cluster *cluster, struct error *err)
     const struct cluster_config *config = &cluster->config;
     bool is_alone = consensus_is_alone(cluster->consensus);
     consensus_check_clock(cluster->consensus);
-    cluster->clock_fd = timerfd_create(CLOCK_REALTIME, TFD_CLOEXEC | TFD_NONBLOCK);
+    cluster->clock_fd = clock_watch_open();
     if (cluster->clock_fd < 0)
         return error_set_errno(err, STATUS_IO, errno, "make a timer that sees clock steps");
     init_handles(cluster);

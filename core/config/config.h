@@ -193,8 +193,6 @@ void config_show(const struct config *config, struct json_writer *w);
 
 /* server.public_url without slashes at its end; empty if it is not set. Borrowed. */
 struct bytes config_public_url(const struct config *config);
-/* CHRONOS_TEST_RETRY_SCALE (1 to 500), by which tests shorten the waits of messages and of `held`; otherwise 1. */
-uint32_t config_wait_divisor(void);
 /* True if only this machine can reach server.http.address. */
 bool config_http_is_loopback(const struct config *config);
 /* True if other machines can reach the HTTP API and it needs no token. */

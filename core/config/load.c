@@ -372,11 +372,3 @@ struct bytes config_public_url(const struct config *config)
         size--;
     return (struct bytes){url, size};
 }
-
-uint32_t config_wait_divisor(void)
-{
-    enum { DIVISOR_MAX = 500 };
-    const char *text = getenv("CHRONOS_TEST_RETRY_SCALE");
-    unsigned long divisor = text != NULL ? strtoul(text, NULL, 10) : 1;
-    return divisor < 1 ? 1 : divisor < DIVISOR_MAX ? (uint32_t)divisor : DIVISOR_MAX;
-}

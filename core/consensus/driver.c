@@ -4,6 +4,7 @@
 
 #include "base/fatal.h"
 #include "base/logging.h"
+#include "base/timer.h"
 #include "base/turn.h"
 #include "consensus/consensus_internal.h"
 #include "consensus/frames.h"
@@ -30,10 +31,12 @@ int64_t consensus_clock_ms(const struct consensus *consensus)
     return consensus->config.clock->wall_ms(consensus->config.clock->arg);
 }
 
+static void on_expire(uv_timer_t *timer);
+
 uint64_t consensus_deadline_ns(struct consensus *consensus)
 {
     if (!uv_is_active((uv_handle_t *)&consensus->expire_timer))
-        (void)uv_timer_again(&consensus->expire_timer); /* has a repeat interval, so it cannot fail */
+        timer_start(&consensus->expire_timer, on_expire, EXPIRE_TICK_MS, EXPIRE_TICK_MS);
     return consensus_monotonic_ns(consensus) + PROPOSE_DEADLINE_MS * UINT64_C(1000000);
 }
 
@@ -120,7 +123,7 @@ static void on_tick(uv_timer_t *timer)
 void consensus_tick(struct consensus *consensus)
 {
     if (!uv_is_active((uv_handle_t *)&consensus->tick_timer))
-        (void)uv_timer_start(&consensus->tick_timer, on_tick, CORE_TICK_MS, CORE_TICK_MS); /* cannot fail */
+        timer_start(&consensus->tick_timer, on_tick, CORE_TICK_MS, CORE_TICK_MS);
 }
 
 /* --- carrying out the core's output --- */
@@ -428,9 +431,7 @@ void consensus_open_handles(struct consensus *consensus)
     failed |= uv_timer_init(loop, &consensus->tick_timer);
     failed |= uv_timer_init(loop, &consensus->expire_timer);
     failed |= uv_prepare_start(&consensus->flush, on_flush);
-    failed |= uv_timer_start(&consensus->expire_timer, on_expire, EXPIRE_TICK_MS, EXPIRE_TICK_MS);
     assert(failed == 0); /* the loop already has the descriptors that this needs */
-    (void)uv_timer_stop(&consensus->expire_timer);
     consensus->open_handles = (int)(sizeof handles / sizeof handles[0]);
     for (int i = 0; i < consensus->open_handles; i++) {
         handles[i]->data = consensus;

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/system_clock.h"
 #include "ctl/client/context.h"
 #include "ctl/client/invocation.h"
 #include "ctl/client/session_file.h"
@@ -176,7 +177,7 @@ int main(int argc, char **argv)
     int code = EXIT_CODE_OK;
     if (arguments_parse(invocation.set, argc, argv, &invocation.arguments, &err) != STATUS_OK)
         return complain_usage("%s", err.message);
-    invocation.now_ms = clock_system.wall_ms(clock_system.arg);
+    invocation.now_ms = clock_wall_ms();
     buffer_init(&invocation.out, OUT_BYTES_MAX);
     if (invocation.arguments.wants_help)
         append_help(&invocation);

@@ -10,6 +10,7 @@
 
 #include "base/address.h"
 #include "base/logging.h"
+#include "base/timer.h"
 #include "base/zoneinfo.h"
 #include "cluster/cluster.h"
 #include "cluster/members.h"
@@ -217,9 +218,9 @@ static enum status start_signals(struct node *node, struct error *err)
     if (failed == 0 &&
         (config_http_is_open(node->config) || config_http_is_plain(node->config) || config_raft_is_open(node->config) ||
          node->raft_tls.cert_file != NULL || node->config->server.tls_cert_file != NULL))
-        failed = uv_timer_start(&node->insecure, warn_insecure, 0, 0);
+        timer_start(&node->insecure, warn_insecure, 0, 0);
     if (failed == 0 && node->restore.drill != DRILL_NONE)
-        failed = uv_timer_start(&node->drill, look_at_drill, DRILL_LOOK_MS, DRILL_LOOK_MS);
+        timer_start(&node->drill, look_at_drill, DRILL_LOOK_MS, DRILL_LOOK_MS);
     return failed == 0 ? STATUS_OK : error_set(err, STATUS_INTERNAL, "install signal handlers");
 }
 
@@ -302,7 +303,6 @@ static enum status open_scheduler(struct node *node, struct error *err)
         .arg = node->cluster,
         .lacks_key = leader_lacks_key,
         .key_arg = &node->leader,
-        .wait_divisor = config_wait_divisor(),
     };
     enum status status = scheduler_new(&scheduler, &node->scheduler, err);
     if (status != STATUS_OK)
@@ -637,7 +637,7 @@ enum status daemon_run(const struct config *config, const struct config_sources 
     LOG_INFO("chronos started", LOG_STRING("version", CHRONOS_VERSION), LOG_STRING("node_id", config->cluster.node_id),
              LOG_STRING("data_dir", config->cluster.data_dir), LOG_STRING("backend", config->storage.backend));
     turn_watch_start(&node.turn_watch, &node.loop);
-    (void)uv_run(&node.loop, UV_RUN_DEFAULT);
+    timer_run_loop(&node.loop);
     *ret_end = node.end;
     status = release(&node, err);
     LOG_INFO("stopped");

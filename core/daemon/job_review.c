@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/logging.h"
+#include "base/timer.h"
 
 enum {
     JOBS_AT_ONCE = 256,
@@ -81,7 +82,7 @@ static void on_timer(uv_timer_t *timer);
 
 static void go_on(struct job_review *review, uint64_t wait_ms)
 {
-    (void)uv_timer_start(&review->timer, on_timer, wait_ms, 0); /* cannot fail with a callback */
+    timer_start(&review->timer, on_timer, wait_ms, 0);
 }
 
 static void on_checked(uv_work_t *work, int cancelled)

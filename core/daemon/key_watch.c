@@ -1,6 +1,7 @@
 #include "daemon/key_watch.h"
 
 #include "base/logging.h"
+#include "base/timer.h"
 #include "daemon/warnings.h"
 
 enum { LOOK_MS = 1000 };
@@ -59,7 +60,7 @@ static void on_looked(uv_work_t *work, int status)
         key_files_deinit(&watched->read);
     }
     if (!watch->node->stopping)
-        (void)uv_timer_start(&watch->timer, on_timer, LOOK_MS, 0); /* cannot fail */
+        timer_start(&watch->timer, on_timer, LOOK_MS, 0);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -88,7 +89,8 @@ bool key_watch_start(struct key_watch *watch)
     if (uv_timer_init(&watch->node->loop, &watch->timer) != 0)
         return false;
     watch->timer.data = watch;
-    return uv_timer_start(&watch->timer, on_timer, LOOK_MS, 0) == 0;
+    timer_start(&watch->timer, on_timer, LOOK_MS, 0);
+    return true;
 }
 
 void key_watch_reload(struct key_watch *watch)

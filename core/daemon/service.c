@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/service_manager.h"
+#include "base/timer.h"
 
 enum { MESSAGE_SIZE = 512, MICROSECONDS = 1000 };
 
@@ -36,12 +37,13 @@ static void tell_all(struct service *service, bool is_ready)
         service->is_ready = true;
 }
 
+static void on_timer(uv_timer_t *timer);
+
 static void repeat(struct service *service)
 {
-    int64_t feed_ms = service_manager_feed_ms();
-    uv_timer_set_repeat(&service->timer,
-                        feed_ms > 0 && feed_ms < SERVICE_TELL_MS ? (uint64_t)feed_ms : SERVICE_TELL_MS);
-    (void)uv_timer_again(&service->timer); /* fails only for a timer that never ran */
+    const int64_t feed_ms = service_manager_feed_ms();
+    const uint64_t every_ms = feed_ms > 0 && feed_ms < SERVICE_TELL_MS ? (uint64_t)feed_ms : SERVICE_TELL_MS;
+    timer_start(&service->timer, on_timer, every_ms, every_ms);
 }
 
 static void look_whether_ready(struct service *service)
@@ -49,7 +51,7 @@ static void look_whether_ready(struct service *service)
     struct cluster_status status;
     cluster_status_get(service->cluster, &status);
     bool is_ready = status.is_ready && !hub_is_starting(service->hub);
-    if (!is_ready && uv_now(service->timer.loop) - service->started_ms < SERVICE_READY_WAIT_MS)
+    if (!is_ready && timer_now_ms(service->timer.loop) - service->started_ms < SERVICE_READY_WAIT_MS)
         return;
     tell_all(service, true);
     if (service->is_ready)
@@ -69,11 +71,13 @@ bool service_start(struct service *service, uv_loop_t *loop, struct cluster *clu
 {
     *service = (struct service){.is_used = service_manager_open(), .cluster = cluster, .hub = hub};
     uv_update_time(loop);
-    service->started_ms = uv_now(loop);
+    service->started_ms = timer_now_ms(loop);
     service->timer.data = service;
     if (uv_timer_init(loop, &service->timer) != 0)
         return false;
-    return !service->is_used || uv_timer_start(&service->timer, on_timer, 0, SERVICE_READY_LOOK_MS) == 0;
+    if (service->is_used)
+        timer_start(&service->timer, on_timer, 0, SERVICE_READY_LOOK_MS);
+    return true;
 }
 
 void service_stopping(struct service *service)

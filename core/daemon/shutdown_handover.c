@@ -1,6 +1,7 @@
 #include "daemon/shutdown_handover.h"
 
 #include "base/logging.h"
+#include "base/timer.h"
 #include "cluster/members.h"
 
 enum { LOOK_MS = 100 };
@@ -63,7 +64,7 @@ void shutdown_handover_init(struct shutdown_handover *handover, uv_loop_t *loop,
 
 void shutdown_handover_begin(struct shutdown_handover *handover)
 {
-    (void)uv_timer_start(&handover->timer, look, LOOK_MS, LOOK_MS); /* cannot fail */
+    timer_start(&handover->timer, look, LOOK_MS, LOOK_MS);
     /* At once, because the cluster part may stop in this turn and would hand over to any member. */
     look(&handover->timer);
 }

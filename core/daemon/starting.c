@@ -11,6 +11,7 @@
 #include "base/address.h"
 #include "base/clock.h"
 #include "base/id.h"
+#include "base/system_clock.h"
 
 enum { REQUEST_MAX = 2048, ANSWER_MAX = 512, DETAIL_MAX = 80, BACKLOG = 16 };
 
@@ -28,7 +29,7 @@ static void write_problem(const struct starting *starting, char *out, size_t siz
     char detail[DETAIL_MAX], request[ID_TEXT_SIZE];
     struct id_source source;
     id_source_init(&source, 0);
-    const struct id id = id_next(&source, clock_system.wall_ms(clock_system.arg));
+    const struct id id = id_next(&source, clock_wall_ms());
     id_format("req_", &id, request);
     describe(starting, detail);
     (void)snprintf(out, size,

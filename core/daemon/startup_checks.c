@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/data_dir.h"
+#include "base/system_clock.h"
 #include "daemon/plugins.h"
 #include "schedule/schedule.h"
 
@@ -145,7 +146,7 @@ static enum status check_schedule(const char *text, struct error *err)
     if (status == STATUS_OK)
         status = schedule_parse(&text, 1, utc, (struct schedule_options){.job = NULL}, 0, &schedule, err);
     if (status == STATUS_OK && !schedule_is_manual(schedule))
-        status = schedule_check_reachable(schedule, clock_system.wall_ms(clock_system.arg), err);
+        status = schedule_check_reachable(schedule, clock_wall_ms(), err);
     schedule_free(schedule);
     zone_table_free(zones);
     return status;

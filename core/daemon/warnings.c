@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/logging.h"
+#include "base/timer.h"
 #include "cluster/members.h"
 #include "daemon/startup_checks.h"
 #include "state/level.h"
@@ -93,7 +94,7 @@ void warn_insecure(uv_timer_t *timer)
         LOG_WARN("insecure: links between nodes are neither encrypted nor authenticated",
                  LOG_STRING("address", config->cluster_raft.address), LOG_HINT("set cluster.raft.tls on all nodes"));
     warn_of_old_list(node);
-    (void)uv_timer_start(timer, warn_insecure, (uint64_t)warn_of_old_certificates(node), 0); /* cannot fail */
+    timer_start(timer, warn_insecure, (uint64_t)warn_of_old_certificates(node), 0);
 }
 
 /* Logged once, because this is the state of a node without a configuration. */
@@ -108,7 +109,7 @@ static void warn_of_open_shell(const struct config *config)
 void warn_of_new_certificates(struct node *node)
 {
     if (uv_is_active((uv_handle_t *)&node->insecure) && !node->stopping)
-        (void)uv_timer_start(&node->insecure, warn_insecure, (uint64_t)warn_of_old_certificates(node), 0);
+        timer_start(&node->insecure, warn_insecure, (uint64_t)warn_of_old_certificates(node), 0);
 }
 
 void warn_at_start(const struct config *config)

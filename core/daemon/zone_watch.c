@@ -1,6 +1,7 @@
 #include "daemon/zone_watch.h"
 
 #include "base/logging.h"
+#include "base/timer.h"
 
 enum { LOOK_MS = 60 * 1000 };
 
@@ -64,7 +65,8 @@ bool zone_watch_start(struct zone_watch *watch, uv_loop_t *loop, struct cluster 
     if (uv_timer_init(loop, &watch->timer) != 0)
         return false;
     watch->timer.data = watch;
-    return uv_timer_start(&watch->timer, on_timer, LOOK_MS, LOOK_MS) == 0;
+    timer_start(&watch->timer, on_timer, LOOK_MS, LOOK_MS);
+    return true;
 }
 
 void zone_watch_close(struct zone_watch *watch)

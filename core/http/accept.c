@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/logging.h"
+#include "base/timer.h"
 #include "http/http_internal.h"
 
 enum { ACCEPT_WARN_INTERVAL_MS = 10 * 1000, ACCEPTS_PER_TURN = 64 };
@@ -157,7 +158,7 @@ void server_spares_close(struct http_server *server)
 
 static void accept_failed(struct http_server *server, int number)
 {
-    uint64_t now = uv_now(server->config.loop);
+    uint64_t now = timer_now_ms(server->config.loop);
     if (server->accept_warned_ms != 0 && now - server->accept_warned_ms < ACCEPT_WARN_INTERVAL_MS)
         return;
     server->accept_warned_ms = now;

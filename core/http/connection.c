@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
+#include "base/timer.h"
 #include "http/http_internal.h"
 
 /* --- states --- */
@@ -19,7 +21,7 @@ static const uint16_t successors[CONNECTION_STATE_COUNT] = {
 
 uint64_t connection_now(const struct connection *connection)
 {
-    return uv_now(connection->server->config.loop);
+    return timer_now_ms(connection->server->config.loop);
 }
 
 /* 0: this state has no timeout here (the handler controls WAITING, the write deadline LAST). */
@@ -148,7 +150,7 @@ static void begin_shutdown(struct connection *connection)
 
 static void make_request_id(struct connection *connection)
 {
-    struct id id = id_next(&connection->server->ids, clock_system.wall_ms(clock_system.arg));
+    struct id id = id_next(&connection->server->ids, clock_wall_ms());
     id_format("req_", &id, connection->request_id);
 }
 
@@ -227,7 +229,7 @@ static void dispatch(struct connection *connection, struct request_head *head, s
     move_to(connection, CONNECTION_WAITING);
     server->stats.requests++;
     server->stats.requests_waiting++;
-    connection->handled_ns = uv_hrtime();
+    connection->handled_ns = clock_monotonic_ns();
     if (head->is_asterisk)
         answer_asterisk(server, request->token);
     else

@@ -71,7 +71,7 @@ struct connection {
     struct list deadline_link;               /* in server->deadlines[state] */
     struct list write_link;                  /* in server->write_deadlines while output is queued */
     struct list ready_link;                  /* in server->ready */
-    uint64_t deadline_ms, write_deadline_ms; /* uv_now() */
+    uint64_t deadline_ms, write_deadline_ms; /* timer_now_ms() */
     size_t write_left_seen;                  /* size of the queue when write_deadline_ms was set */
     size_t queued_bytes;                     /* given to uv_write and not sent yet, and plain_bytes */
     size_t plain_bytes;                      /* not encrypted yet; 0 without TLS */

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/system_clock.h"
 #include "http/http_internal.h"
 
 /* --- the pieces --- */
@@ -15,19 +16,20 @@
     X(200, "OK")                                                                                                       \
     X(201, "Created")                                                                                                  \
     X(202, "Accepted")                                                                                                 \
-    X(204, "No Content") X(206, "Partial Content") X(301, "Moved Permanently") X(302, "Found") X(303, "See Other")     \
-        X(304, "Not Modified") X(307, "Temporary Redirect") X(308, "Permanent Redirect") X(400, "Bad Request")         \
-            X(401, "Unauthorized") X(403, "Forbidden") X(404, "Not Found") X(405, "Method Not Allowed")                \
-                X(406, "Not Acceptable") X(408, "Request Timeout") X(409, "Conflict") X(410, "Gone")                   \
-                    X(411, "Length Required") X(412, "Precondition Failed") X(413, "Content Too Large")                \
-                        X(414, "URI Too Long") X(415, "Unsupported Media Type") X(416, "Range Not Satisfiable")        \
-                            X(417, "Expectation Failed") X(421, "Misdirected Request") X(422, "Unprocessable Content") \
-                                X(425, "Too Early") X(426, "Upgrade Required") X(428, "Precondition Required")         \
-                                    X(429, "Too Many Requests") X(431, "Request Header Fields Too Large")              \
-                                        X(500, "Internal Server Error") X(501, "Not Implemented")                      \
-                                            X(502, "Bad Gateway") X(503, "Service Unavailable")                        \
-                                                X(504, "Gateway Timeout") X(505, "HTTP Version Not Supported")         \
-                                                    X(507, "Insufficient Storage")
+    X(204, "No Content")                                                                                               \
+    X(206, "Partial Content")                                                                                          \
+    X(301, "Moved Permanently") X(302, "Found") X(303, "See Other") X(304, "Not Modified")                             \
+        X(307, "Temporary Redirect") X(308, "Permanent Redirect") X(400, "Bad Request") X(401, "Unauthorized")         \
+            X(403, "Forbidden") X(404, "Not Found") X(405, "Method Not Allowed") X(406, "Not Acceptable")              \
+                X(408, "Request Timeout") X(409, "Conflict") X(410, "Gone") X(411, "Length Required")                  \
+                    X(412, "Precondition Failed") X(413, "Content Too Large") X(414, "URI Too Long")                   \
+                        X(415, "Unsupported Media Type") X(416, "Range Not Satisfiable") X(417, "Expectation Failed")  \
+                            X(421, "Misdirected Request") X(422, "Unprocessable Content") X(425, "Too Early")          \
+                                X(426, "Upgrade Required") X(428, "Precondition Required") X(429, "Too Many Requests") \
+                                    X(431, "Request Header Fields Too Large") X(500, "Internal Server Error")          \
+                                        X(501, "Not Implemented") X(502, "Bad Gateway") X(503, "Service Unavailable")  \
+                                            X(504, "Gateway Timeout") X(505, "HTTP Version Not Supported")             \
+                                                X(507, "Insufficient Storage")
 
 static void append_status_line(struct buffer *out, int status)
 {
@@ -45,7 +47,7 @@ static void append_status_line(struct buffer *out, int status)
 
 static void append_date(struct http_server *server, struct buffer *out)
 {
-    int64_t second = clock_system.wall_ms(clock_system.arg) / 1000;
+    int64_t second = clock_wall_ms() / 1000;
     if (second != server->date_second) {
         /* strftime uses the locale's names; HTTP requires these (RFC 9110 5.6.7). */
         static const char days[7][4] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
@@ -117,7 +119,7 @@ static void append_common_headers(struct http_server *server, struct buffer *out
 static void note_time(struct connection *connection)
 {
     if (connection->handled_ns != 0)
-        histogram_add(&connection->server->stats.request_times, (uv_hrtime() - connection->handled_ns) / 1000);
+        histogram_add(&connection->server->stats.request_times, (clock_monotonic_ns() - connection->handled_ns) / 1000);
     connection->handled_ns = 0;
 }
 

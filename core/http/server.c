@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
+#include "base/timer.h"
 #include "http/http_internal.h"
 #include "tls/tls.h"
 
@@ -144,7 +146,7 @@ static void expire_writes(struct http_server *server, uint64_t now)
 static void tick(uv_timer_t *timer)
 {
     struct http_server *server = timer->data;
-    uint64_t now = uv_now(server->config.loop);
+    uint64_t now = timer_now_ms(server->config.loop);
     if (server->is_accept_owed)
         listeners_retry(server);
     expire_in_order(server, CONNECTION_IDLE, now);
@@ -160,7 +162,7 @@ void server_start_tick(struct http_server *server)
     if (server->is_tick_running || server->is_closing)
         return;
     server->is_tick_running = true;
-    (void)uv_timer_start(&server->tick, tick, TICK_MS, TICK_MS); /* fails only for a closing handle or no callback */
+    timer_start(&server->tick, tick, TICK_MS, TICK_MS);
 }
 
 /* --- connections whose next request may be parsed --- */
@@ -189,7 +191,7 @@ static void shed_output(struct http_server *server)
 
 bool server_has_time(struct http_server *server)
 {
-    uint64_t now_ns = uv_hrtime();
+    uint64_t now_ns = clock_monotonic_ns();
     if (server->turn_ends_ns == 0)
         server->turn_ends_ns = now_ns + HTTP_TURN_MS * UINT64_C(1000000);
     return now_ns < server->turn_ends_ns;
@@ -200,7 +202,7 @@ bool server_has_time(struct http_server *server)
  * eight and so on. So the queue stops growing, however cheap a refusal is. */
 bool server_is_late(struct http_server *server)
 {
-    const uint64_t now = uv_now(server->config.loop);
+    const uint64_t now = timer_now_ms(server->config.loop);
     if (server->waited_ms <= HTTP_WAIT_MAX_MS) {
         server->late_since_ms = 0;
         return false;
@@ -226,7 +228,7 @@ static void run_ready(uv_idle_t *idle)
     while (!list_is_empty(&server->ready) && server_has_time(server)) {
         struct connection *connection = CONNECTION_OF(server->ready.next, ready_link);
         list_remove(&connection->ready_link);
-        server->waited_ms = uv_now(server->config.loop) - connection->ready_since_ms;
+        server->waited_ms = timer_now_ms(server->config.loop) - connection->ready_since_ms;
         connection_resume(connection);
     }
     server->waited_ms = 0;

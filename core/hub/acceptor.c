@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 #include "link/message.h"
 #include "transport/frame.h"
 
@@ -59,11 +60,6 @@ struct acceptor {
     struct pollfd polled[FIRST_PENDING + ACCEPTOR_PENDING_MAX];
 };
 
-static int64_t now_ms(void)
-{
-    return (int64_t)(clock_system.monotonic_ns(NULL) / 1000000);
-}
-
 static void arrival_close(struct arrival *arrival)
 {
     (void)close(arrival->fd); /* the agent calls again */
@@ -98,11 +94,11 @@ static bool accept_one(struct acceptor *a, int listener)
     struct error ignored; /* no memory: the agent calls again */
     struct sockaddr_storage name = {0};
     socklen_t size = sizeof name;
-    struct pending pending = {.accepted_ms = now_ms()};
+    struct pending pending = {.accepted_ms = clock_monotonic_ms()};
     pending.arrival.fd = accept4(listener, (struct sockaddr *)&name, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (pending.arrival.fd < 0) {
         if (errno != EAGAIN && errno != ECONNABORTED)
-            a->rest_until_ms = now_ms() + LOOK_MS;
+            a->rest_until_ms = clock_monotonic_ms() + LOOK_MS;
         return false;
     }
     pending.step_ms = pending.accepted_ms - queued_ms(pending.arrival.fd);
@@ -140,7 +136,7 @@ static enum frame_found advance(struct pending *pending)
     /* A handshake is smaller than the buffer of a new socket. */
     bool is_sent = wire.size == 0 || send(arrival->fd, wire.data, wire.size, MSG_NOSIGNAL) == (ssize_t)wire.size;
     if (wire.size > 0 && pending->steps++ < STEPS_MAX)
-        pending->step_ms = now_ms();
+        pending->step_ms = clock_monotonic_ms();
     buffer_deinit(&wire);
     if (status != STATUS_OK || has_ended || !is_sent)
         return FRAME_BAD;
@@ -218,7 +214,7 @@ static void wait_for_events(struct acceptor *a)
 {
     bool has_context;
     eventfd_t ignored;
-    bool is_open = free_places(a, &has_context) > 0 && now_ms() >= a->rest_until_ms;
+    bool is_open = free_places(a, &has_context) > 0 && clock_monotonic_ms() >= a->rest_until_ms;
     bool listens = is_open && (has_context || !a->wants_context);
     a->polled[0] = (struct pollfd){.fd = a->event_fd, .events = POLLIN};
     for (int i = 0; i < ACCEPTOR_LISTENERS_MAX; i++)
@@ -226,7 +222,7 @@ static void wait_for_events(struct acceptor *a)
     for (uint32_t i = 0; i < a->pending_count; i++)
         a->polled[FIRST_PENDING + i] = (struct pollfd){.fd = a->pending[i].arrival.fd, .events = POLLIN};
     int timeout_ms = a->has_unseen ? 0 : is_open && a->pending_count == 0 ? -1 : LOOK_MS;
-    (void)poll(a->polled, FIRST_PENDING + a->pending_count, timeout_ms);
+    (void)clock_poll(a->polled, FIRST_PENDING + a->pending_count, timeout_ms);
     a->has_unseen = false;
     if (a->polled[0].revents != 0)
         (void)eventfd_read(a->event_fd, &ignored);
@@ -237,7 +233,7 @@ static void *run(void *arg)
     struct acceptor *a = arg;
     while (!a->is_stopping) {
         wait_for_events(a);
-        serve_pending(a, now_ms());
+        serve_pending(a, clock_monotonic_ms());
         for (int i = 0; i < ACCEPTOR_LISTENERS_MAX; i++)
             if (a->polled[1 + i].revents != 0)
                 serve_listener(a, a->config.listeners[i]);

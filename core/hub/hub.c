@@ -9,6 +9,7 @@
 
 #include "base/address.h"
 #include "base/logging.h"
+#include "base/timer.h"
 #include "cluster/members.h"
 #include "hub/hub_internal.h"
 #include "hub/listen.h"
@@ -126,7 +127,7 @@ static void on_work(uv_idle_t *idle)
     }
     if (!uv_is_active((uv_handle_t *)&hub->tick)) {
         hub->ticked_ms = hub->now_ms;
-        (void)uv_timer_start(&hub->tick, on_tick, HUB_TICK_MS, HUB_TICK_MS);
+        timer_start(&hub->tick, on_tick, HUB_TICK_MS, HUB_TICK_MS);
     }
     turn_switch(before);
 }

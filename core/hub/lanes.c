@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/logging.h"
+#include "base/timer.h"
 #include "hub/hub_internal.h"
 
 enum { PRESENCES_MAX = 256 }; /* with the longest facts, they fill half a log entry */
@@ -191,7 +192,7 @@ static void pause_backlogs(struct hub *hub, struct lane *lane)
 {
     const int64_t taken_ms = hub->now_ms - lane->sent_ms, pause_ms = taken_ms < HUB_TICK_MS ? taken_ms : HUB_TICK_MS;
     lane->retry_ms = hub->now_ms + pause_ms;
-    (void)uv_timer_start(&hub->pause, on_pause_over, (uint64_t)pause_ms, 0);
+    timer_start(&hub->pause, on_pause_over, (uint64_t)pause_ms, 0);
 }
 
 void lanes_settle(struct hub *hub)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system_clock.h"
 #include "index/indexes.h"
 #include "job/lookup.h"
 #include "job/scope.h"
@@ -141,7 +142,7 @@ void all_tags_learn(struct indexes *indexes, struct buffer *text, uint64_t edits
     *text = (struct buffer){.data = NULL};
     tags->edits = edits;
     tags->took_ns = took_ns;
-    tags->learned_ns = uv_hrtime();
+    tags->learned_ns = clock_monotonic_ns();
 }
 
 /* A reading in the background, on the thread pool. */
@@ -174,7 +175,7 @@ static void on_read(uv_work_t *work, int cancelled)
     (void)cancelled; /* nothing cancels it */
     cluster_state_release(reading->indexes->cluster, reading->state);
     tags->is_reading = false;
-    tags->learned_ns = uv_hrtime(); /* after a failure, too: the next list tries again after the pause */
+    tags->learned_ns = clock_monotonic_ns(); /* after a failure, too: the next list tries again after the pause */
     if (reading->status == STATUS_OK)
         all_tags_learn(reading->indexes, &reading->text, reading->edits, tags->learned_ns - reading->since_ns);
     buffer_deinit(&reading->text);
@@ -184,7 +185,7 @@ static void on_read(uv_work_t *work, int cancelled)
 static void begin_reading(struct indexes *indexes)
 {
     struct all_tags *tags = &indexes->tags;
-    if (tags->is_reading || uv_hrtime() - tags->learned_ns < PAUSE_FACTOR * tags->took_ns)
+    if (tags->is_reading || clock_monotonic_ns() - tags->learned_ns < PAUSE_FACTOR * tags->took_ns)
         return;
     struct reading *reading = malloc(sizeof *reading);
     if (reading == NULL)
@@ -193,7 +194,7 @@ static void begin_reading(struct indexes *indexes)
                                 .indexes = indexes,
                                 .state = cluster_state_hold(indexes->cluster),
                                 .edits = indexes->jobs.edits,
-                                .since_ns = uv_hrtime()};
+                                .since_ns = clock_monotonic_ns()};
     buffer_init(&reading->text, ALL_TAGS_BYTES_MAX);
     tags->is_reading = true;
     (void)uv_queue_work(indexes->loop, &reading->work, read_again, on_read); /* fails only without a callback */

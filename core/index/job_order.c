@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/codec.h"
+#include "base/timer.h"
 #include "history/run_member.h"
 #include "index/indexes.h"
 
@@ -145,7 +146,7 @@ static void follow_next_later(struct job_order *order, struct place *place)
     place->is_stale = true;
     add_to(order, &order->stale, (struct order_item){0, place->serial});
     if (!uv_is_active((uv_handle_t *)&order->timer))
-        (void)uv_timer_start(&order->timer, on_timer, STEP_PAUSE_MS, 0); /* fails only for a closed handle */
+        timer_start(&order->timer, on_timer, STEP_PAUSE_MS, 0);
 }
 
 /* The search for a next run may take milliseconds. */
@@ -199,7 +200,7 @@ static void begin_pass(struct job_order *order)
     if (order->is_closed)
         return;
     order->pass_at = 1;
-    (void)uv_timer_start(&order->timer, on_timer, 0, 0); /* fails only for a closed handle */
+    timer_start(&order->timer, on_timer, 0, 0);
 }
 
 static void follow_stale(struct job_order *order, struct turn_slice slice)
@@ -237,7 +238,7 @@ static void on_timer(uv_timer_t *timer)
     if (order->has_failed)
         drop_all(order); /* the next request tries again */
     else if (order->pass_at != 0 || order->stale.count > 0)
-        (void)uv_timer_start(&order->timer, on_timer, STEP_PAUSE_MS, 0); /* see above */
+        timer_start(&order->timer, on_timer, STEP_PAUSE_MS, 0);
     turn_switch(before);
 }
 

@@ -5,6 +5,8 @@
 
 #include "base/codec.h"
 #include "base/logging.h"
+#include "base/system_clock.h"
+#include "base/timer.h"
 #include "index/indexes.h"
 #include "job/lookup.h"
 #include "state/selection.h"
@@ -80,7 +82,7 @@ static enum status count_job(struct team_census *census, struct state_view *view
 static enum status count_slice(struct team_census *census, struct state_view *view)
 {
     const struct indexes *indexes = census->indexes;
-    const uint64_t until_ns = uv_hrtime() + SLICE_NS;
+    const uint64_t until_ns = clock_monotonic_ns() + SLICE_NS;
     uint32_t cursor = last_runs_cursor(&indexes->jobs, census->next_serial);
     const struct job_entry *entry;
     while ((entry = last_runs_next(&indexes->jobs, &cursor)) != NULL) {
@@ -90,7 +92,7 @@ static enum status count_slice(struct team_census *census, struct state_view *vi
             count_job(census, view, &spec.id) != STATUS_OK)
             return STATUS_NO_MEMORY;
         census->next_serial = entry->serial + 1;
-        if (uv_hrtime() >= until_ns)
+        if (clock_monotonic_ns() >= until_ns)
             return STATUS_OK;
     }
     census->is_complete = true;
@@ -108,7 +110,7 @@ static void on_slice(uv_timer_t *timer)
         state_view_end(&view);
     }
     if (!census->is_complete)
-        (void)uv_timer_start(timer, on_slice, status == STATUS_OK ? 1 : RETRY_MS, 0); /* fails only after the close */
+        timer_start(timer, on_slice, status == STATUS_OK ? 1 : RETRY_MS, 0);
 }
 
 static void count_again(struct team_census *census)
@@ -120,7 +122,7 @@ static void count_again(struct team_census *census)
     for (uint32_t i = 0; i < teams->count; i++)
         census->is_wanted |= teams->items[i].max_jobs > 0;
     if (census->is_wanted)
-        (void)uv_timer_start(&census->timer, on_slice, 0, 0); /* fails only after the close */
+        timer_start(&census->timer, on_slice, 0, 0);
     else
         (void)uv_timer_stop(&census->timer); /* cannot fail */
 }

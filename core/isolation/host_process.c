@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 #include "options/secret_name.h"
 #include "options/secret_text.h"
 
@@ -179,7 +180,7 @@ enum host_state host_process_watch(struct host_process *process, int64_t timeout
                              {.fd = process->printed, .events = POLLIN},
                              {.fd = process->pidfd, .events = POLLIN}};
     enum host_state state = HOST_RUNS;
-    if (poll(ready, 3, timeout_ms > INT_MAX ? INT_MAX : (int)timeout_ms) <= 0)
+    if (clock_poll(ready, 3, timeout_ms) <= 0)
         return HOST_RUNS;
     if (ready[1].revents != 0)
         (void)read_printed(process, watcher);
@@ -227,7 +228,7 @@ void host_status_write(int status, char *out, size_t size)
 
 bool host_process_send(int socket, const struct buffer *frame, int64_t timeout_ms)
 {
-    uint64_t until_ns = clock_system.monotonic_ns(NULL) + (uint64_t)timeout_ms * NS_PER_MS;
+    uint64_t until_ns = clock_monotonic_ns() + (uint64_t)timeout_ms * NS_PER_MS;
     size_t sent = 0;
     while (sent < frame->size) {
         ssize_t size = send(socket, frame->data + sent, frame->size - sent, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -237,11 +238,11 @@ bool host_process_send(int socket, const struct buffer *frame, int64_t timeout_m
         }
         if (errno != EAGAIN && errno != EWOULDBLOCK && errno != EINTR)
             return false;
-        uint64_t now_ns = clock_system.monotonic_ns(NULL);
+        uint64_t now_ns = clock_monotonic_ns();
         struct pollfd ready = {.fd = socket, .events = POLLOUT};
         if (now_ns >= until_ns)
             return false;
-        (void)poll(&ready, 1, (int)((until_ns - now_ns) / NS_PER_MS) + 1);
+        (void)clock_poll(&ready, 1, (int64_t)((until_ns - now_ns) / NS_PER_MS) + 1);
     }
     return true;
 }

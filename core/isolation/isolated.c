@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 #include "isolation/host_note.h"
 #include "isolation/host_process.h"
 #include "isolation/remote.h"
@@ -82,9 +83,9 @@ static enum status ask(const char *name, const struct buffer *frame, struct ques
     enum status status = host_process_start(name, &process, question->err);
     if (status != STATUS_OK)
         return status;
-    uint64_t now_ns = clock_system.monotonic_ns(NULL), until_ns = now_ns + (uint64_t)REMOTE_CALL_MS * NS_PER_MS;
+    uint64_t now_ns = clock_monotonic_ns(), until_ns = now_ns + (uint64_t)REMOTE_CALL_MS * NS_PER_MS;
     enum host_state state = host_process_send(process.socket, frame, REMOTE_CALL_MS) ? HOST_RUNS : HOST_ENDED;
-    while (state == HOST_RUNS && !question->has_returned && (now_ns = clock_system.monotonic_ns(NULL)) < until_ns)
+    while (state == HOST_RUNS && !question->has_returned && (now_ns = clock_monotonic_ns()) < until_ns)
         state = host_process_watch(&process, (int64_t)((until_ns - now_ns) / NS_PER_MS) + 1, &watcher);
     int ended = host_process_end(&process, &watcher);
     host_process_deinit(&process);

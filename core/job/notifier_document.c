@@ -12,8 +12,6 @@
 #include "state/rows/members.h"
 
 enum { GROUP_WAIT_MS = 10000, GROUP_WAIT_MS_MAX = 300000 };
-enum { RETRY_FIRST_MS = 5000, RETRY_LAST_MS = 300000, RETRY_SHORTEST_MS = 100 };
-
 static const char *const own_names[] = {"on", "repeat", "group_wait", "output", NULL};
 
 static bool is_among(const char *word, const char *const *words)
@@ -100,14 +98,9 @@ static void refuse_job_fields(const struct fields *fields)
 /* Moves the members that notifiers share with jobs, and gives the rest. NULL: out of memory. */
 static cJSON *make_job(cJSON *input, const char *name)
 {
-    const uint32_t divisor = config_wait_divisor(), first_ms = RETRY_FIRST_MS / divisor;
-    char how[256];
-    (void)snprintf(how, sizeof how,
-                   "{\"schedule\":\"@manually\",\"concurrency\":\"allow\",\"timeout\":\"1m\","
-                   "\"retry_policy\":{\"max_attempts\":5,\"initial_interval\":\"%ums\",\"max_interval\":\"%ums\","
-                   "\"multiplier\":4}}",
-                   first_ms > RETRY_SHORTEST_MS ? first_ms : RETRY_SHORTEST_MS, RETRY_LAST_MS / divisor);
-    cJSON *job = cJSON_Parse(how);
+    cJSON *job = cJSON_Parse("{\"schedule\":\"@manually\",\"concurrency\":\"allow\",\"timeout\":\"1m\","
+                             "\"retry_policy\":{\"max_attempts\":5,\"initial_interval\":\"5s\",\"max_interval\":\"5m\","
+                             "\"multiplier\":4}}");
     bool done = job != NULL && cJSON_AddStringToObject(job, "name", name) != NULL;
     for (cJSON *member = input->child, *next; member != NULL && done; member = next) {
         next = member->next;

@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/logging.h"
+#include "base/timer.h"
 #include "lease/lease_internal.h"
 
 enum { BEAT_FRAME_MAX = 64, BEAT_EVERY_MAX_MS = 1000 };
@@ -336,7 +337,7 @@ void lease_start(struct lease *lease)
     if (every > BEAT_EVERY_MAX_MS)
         every = BEAT_EVERY_MAX_MS; /* a silent or lagging node is noticed sooner */
     if (every > 0)
-        (void)uv_timer_start(&lease->beats.timer, on_timer, every, every); /* cannot fail */
+        timer_start(&lease->beats.timer, on_timer, every, every);
 }
 
 void lease_follow(struct lease *lease)

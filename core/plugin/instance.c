@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/logging.h"
+#include "base/system_clock.h"
 #include "base/wake.h"
 #include "plugin/call.h"
 #include "plugin/plugin_internal.h"
@@ -127,9 +128,9 @@ struct watch {
 /* True: the call has returned. */
 static bool wait_for_return(struct watch *watch, int64_t ms)
 {
-    uint64_t until_ns = clock_system.monotonic_ns(NULL) + (uint64_t)ms * 1000000, now_ns;
+    uint64_t until_ns = clock_monotonic_ns() + (uint64_t)ms * 1000000, now_ns;
     wake_lock(&watch->wake);
-    while (!watch->has_returned && (now_ns = clock_system.monotonic_ns(NULL)) < until_ns)
+    while (!watch->has_returned && (now_ns = clock_monotonic_ns()) < until_ns)
         wake_wait(&watch->wake, (int64_t)((until_ns - now_ns) / 1000000) + 1);
     bool has_returned = watch->has_returned;
     wake_unlock(&watch->wake);

@@ -1,6 +1,7 @@
 #include <assert.h>
 
 #include "base/logging.h"
+#include "base/timer.h"
 #include "run/run_internal.h"
 
 #define attempt_of(node) ((struct attempt *)((char *)(node)-offsetof(struct attempt, deadline)))
@@ -17,7 +18,7 @@ static void arm(struct runner *runner)
     int64_t delay = next->key - runner_now_ms(runner);
     uv_update_time(runner->config.loop); /* the timer counts from the loop's time, which may be old */
     /* Cannot fail. */
-    (void)uv_timer_start(&runner->handles->deadlines, on_deadlines, delay > 0 ? (uint64_t)delay : 0, 0);
+    timer_start(&runner->handles->deadlines, on_deadlines, delay > 0 ? (uint64_t)delay : 0, 0);
 }
 
 void deadline_set(struct runner *runner, struct attempt *attempt, int64_t at_ms, bool last)

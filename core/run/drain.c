@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/logging.h"
+#include "base/timer.h"
 #include "run/run_internal.h"
 
 static void on_closed(uv_handle_t *handle)
@@ -192,6 +193,6 @@ void runner_drain(struct runner *runner, int64_t timeout_ms, void (*withdrawn)(v
     instances_watch(runner);
     uv_ref((uv_handle_t *)&runner->handles->wakeup); /* keeps the loop running until everything is done */
     uv_update_time(runner->config.loop);
-    (void)uv_timer_start(&runner->handles->drain, on_drain_look, 0,
-                         DRAIN_LOOK_MS); /* so that the callbacks do not run during this call */
+    timer_start(&runner->handles->drain, on_drain_look, 0,
+                DRAIN_LOOK_MS); /* so that the callbacks do not run during this call */
 }

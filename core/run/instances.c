@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/timer.h"
 #include "run/run_internal.h"
 
 struct instance *instance_find(const struct runner *runner, const char *executor)
@@ -203,7 +204,7 @@ void on_watch(uv_timer_t *timer)
 void instances_watch(struct runner *runner)
 {
     if (runner->handles != NULL && !uv_is_active((uv_handle_t *)&runner->handles->watch))
-        (void)uv_timer_start(&runner->handles->watch, on_watch, WATCH_MS, WATCH_MS); /* cannot fail */
+        timer_start(&runner->handles->watch, on_watch, WATCH_MS, WATCH_MS);
 }
 
 void instance_quarantine(struct runner *runner, struct instance *instance, bool is_quarantined)

@@ -2,6 +2,7 @@
  * lease ends, because then other nodes get them. Runs of jobs with on_lease_loss: continue keep running, so they may
  * run twice. */
 #include "base/logging.h"
+#include "base/timer.h"
 #include "run/run_internal.h"
 
 enum { LEASE_MARGIN_MS = 1000 };
@@ -22,7 +23,7 @@ static void arm(struct runner *runner)
     }
     int64_t delay = ends_ms(runner) - runner_now_ms(runner);
     uv_update_time(runner->config.loop); /* the timer counts from the loop's time, which may be old */
-    (void)uv_timer_start(&runner->handles->lease, on_lease_end, delay > 0 ? (uint64_t)delay : 0, 0); /* cannot fail */
+    timer_start(&runner->handles->lease, on_lease_end, delay > 0 ? (uint64_t)delay : 0, 0);
 }
 
 /* Calls `end` for all active attempts; it may end some at once. */

@@ -2,6 +2,7 @@
  * what is in the outbox. Usually the cluster knows it within milliseconds, so only what takes longer or is refused is
  * stored. Storing all would nearly double the syncs of a busy node. */
 #include "base/codec.h"
+#include "base/timer.h"
 #include "run/run_internal.h"
 
 enum { COMMIT_EXPECTED_MS = 10, FLUSH_BYTES = 1 << 20 };
@@ -47,7 +48,7 @@ static void add_batch(struct runner *runner, struct report_batch *batch)
 static void on_due(uv_timer_t *timer)
 {
     struct runner *runner = timer->data;
-    const uint64_t now_ms = uv_now(runner->config.loop);
+    const uint64_t now_ms = timer_now_ms(runner->config.loop);
     uint64_t next_ms = UINT64_MAX;
     uint32_t cursor = 0;
     struct report_batch *batch;
@@ -60,14 +61,14 @@ static void on_due(uv_timer_t *timer)
     }
     flush(runner);
     if (next_ms != UINT64_MAX)
-        (void)uv_timer_start(timer, on_due, next_ms - now_ms, 0); /* cannot fail */
+        timer_start(timer, on_due, next_ms - now_ms, 0);
 }
 
 void outbox_watch(struct runner *runner, struct report_batch *batch)
 {
-    batch->sent_ms = uv_now(runner->config.loop);
+    batch->sent_ms = timer_now_ms(runner->config.loop);
     if (runner->handles != NULL && !uv_is_active((uv_handle_t *)&runner->handles->outbox))
-        (void)uv_timer_start(&runner->handles->outbox, on_due, COMMIT_EXPECTED_MS, 0); /* cannot fail */
+        timer_start(&runner->handles->outbox, on_due, COMMIT_EXPECTED_MS, 0);
 }
 
 void outbox_keep_all(struct runner *runner)

@@ -1,4 +1,5 @@
 /* Lends the state to the local writer for each pass over old output. Only the loop can hold a state. */
+#include "base/timer.h"
 #include "cluster/cluster.h"
 #include "run/run_internal.h"
 
@@ -20,12 +21,12 @@ static void on_timer(uv_timer_t *timer)
     } else if (!local_writer_is_sweeping(runner->writer)) {
         output_retention_end(runner);
     }
-    (void)uv_timer_start(timer, on_timer, runner->swept_state != NULL ? LOOK_MS : SWEEP_EVERY_MS, 0); /* cannot fail */
+    timer_start(timer, on_timer, runner->swept_state != NULL ? LOOK_MS : SWEEP_EVERY_MS, 0);
 }
 
 void output_retention_begin(struct runner *runner)
 {
     if (!runner->config.keeps_newest_output || runner->config.output_retention_ms == 0)
         return;
-    (void)uv_timer_start(&runner->handles->sweep, on_timer, LOOK_MS, 0); /* cannot fail */
+    timer_start(&runner->handles->sweep, on_timer, LOOK_MS, 0);
 }

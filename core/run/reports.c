@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/logging.h"
+#include "base/timer.h"
 #include "run/run_internal.h"
 
 enum {
@@ -225,11 +226,11 @@ static bool is_urgent(const struct runner *runner)
 /* True: the last command was just sent, and the timer sends the next one. */
 static bool is_too_soon(struct runner *runner)
 {
-    uint64_t now_ms = uv_now(runner->config.loop), next_ms = runner->reports.sent_ms + SPACING_MS;
+    uint64_t now_ms = timer_now_ms(runner->config.loop), next_ms = runner->reports.sent_ms + SPACING_MS;
     if (runner->handles == NULL || runner->reports.sent_ms == 0 || now_ms >= next_ms || is_urgent(runner))
         return false;
     if (!uv_is_active((uv_handle_t *)&runner->handles->reports))
-        (void)uv_timer_start(&runner->handles->reports, on_reports_due, next_ms - now_ms, 0); /* cannot fail */
+        timer_start(&runner->handles->reports, on_reports_due, next_ms - now_ms, 0);
     return true;
 }
 
@@ -253,7 +254,7 @@ void reports_flush(struct runner *runner)
             retry_later(runner);
             return;
         }
-        reports->sent_ms = uv_now(runner->config.loop);
+        reports->sent_ms = timer_now_ms(runner->config.loop);
         for (uint32_t i = 0; i < count; i++) {
             struct attempt *attempt = unqueue(reports);
             if (attempt->phase == ATTEMPT_GONE)
@@ -294,7 +295,7 @@ void report_release_unknown(struct runner *runner, const struct open_run *run)
 void retry_later(struct runner *runner)
 {
     if (runner->handles != NULL && !uv_is_active((uv_handle_t *)&runner->handles->retry))
-        (void)uv_timer_start(&runner->handles->retry, on_retry, REPORT_RETRY_MS, 0); /* cannot fail */
+        timer_start(&runner->handles->retry, on_retry, REPORT_RETRY_MS, 0);
 }
 
 void on_retry(uv_timer_t *timer)

@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/limits.h"
 #include "base/logging.h"
+#include "base/timer.h"
 #include "snapshot/snapshots_internal.h"
 
 enum {
@@ -490,7 +491,7 @@ void snapshots_start(struct snapshots *snapshots)
     snapshots->open_handles = 2;
     uv_unref((uv_handle_t *)&snapshots->timer);
     uv_unref((uv_handle_t *)&snapshots->wakeup);
-    (void)uv_timer_start(&snapshots->timer, on_timer, LOOK_MS, LOOK_MS); /* cannot fail */
+    timer_start(&snapshots->timer, on_timer, LOOK_MS, LOOK_MS);
 }
 
 static void on_closed(uv_handle_t *handle)

@@ -15,6 +15,8 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include "base/system_clock.h"
+
 enum {
     RECORD_MAX = 16 * 1024,
     RECEIVE_MAX = 64 * 1024,
@@ -404,6 +406,7 @@ enum status tls_session_new(struct tls_context *context, bool is_client, struct 
     (void)BIO_set_mem_eof_return(in, -1); /* an empty BIO means "more later", not the end */
     (void)BIO_set_mem_eof_return(out, -1);
     SSL_set_bio(ssl, in, out);
+    X509_VERIFY_PARAM_set_time(SSL_get0_param(ssl), (time_t)(clock_wall_ms() / 1000)); /* not OpenSSL's own clock */
     if (is_client)
         SSL_set_connect_state(ssl);
     else

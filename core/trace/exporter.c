@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/logging.h"
+#include "base/system_clock.h"
 #include "base/wake.h"
 #include "trace/otlp.h"
 #include "trace/otlp_answer.h"
@@ -52,11 +53,6 @@ struct exporter {
     size_t answer_size;
     enum sending last; /* of the last request */
 };
-
-static int64_t now_ms(void)
-{
-    return (int64_t)(clock_system.monotonic_ns(clock_system.arg) / 1000000);
-}
 
 /* --- the queue, with the mutex held --- */
 
@@ -137,7 +133,7 @@ static int on_progress(void *arg, curl_off_t a, curl_off_t b, curl_off_t c, curl
     struct exporter *exporter = arg;
     int64_t stop_at_ms = atomic_load(&exporter->stop_at_ms);
     (void)a, (void)b, (void)c, (void)d;
-    return stop_at_ms != 0 && now_ms() >= stop_at_ms;
+    return stop_at_ms != 0 && clock_monotonic_ms() >= stop_at_ms;
 }
 
 static bool set_up(struct exporter *exporter)
@@ -248,17 +244,17 @@ static struct result send_request(struct exporter *exporter)
  * nothing waits or its time is over. */
 static bool wait_for_spans(struct exporter *exporter, int64_t retry_ms)
 {
-    int64_t pause_ms = retry_ms > 0 ? retry_ms : GATHER_MS, until_ms = now_ms() + pause_ms;
+    int64_t pause_ms = retry_ms > 0 ? retry_ms : GATHER_MS, until_ms = clock_monotonic_ms() + pause_ms;
     while (atomic_load(&exporter->stop_at_ms) == 0) {
         uint64_t waiting = exporter->next - exporter->first;
-        int64_t left_ms = until_ms - now_ms();
+        int64_t left_ms = until_ms - clock_monotonic_ms();
         if (waiting > 0 && (left_ms <= 0 || (waiting >= REQUEST_SPANS && retry_ms == 0)))
             return true;
         wake_wait(&exporter->wake, waiting > 0 ? left_ms : -1);
         if (waiting == 0)
-            until_ms = now_ms() + pause_ms; /* counts from the first one */
+            until_ms = clock_monotonic_ms() + pause_ms; /* counts from the first one */
     }
-    return exporter->next > exporter->first && now_ms() < atomic_load(&exporter->stop_at_ms);
+    return exporter->next > exporter->first && clock_monotonic_ms() < atomic_load(&exporter->stop_at_ms);
 }
 
 /* With the mutex held. Spans that the queue has dropped during the request are counted already. */
@@ -354,7 +350,7 @@ void exporter_stop(struct exporter *exporter)
     if (exporter == NULL)
         return;
     wake_lock(&exporter->wake);
-    atomic_store(&exporter->stop_at_ms, now_ms() + EXPORTER_STOP_MS);
+    atomic_store(&exporter->stop_at_ms, clock_monotonic_ms() + EXPORTER_STOP_MS);
     wake_signal(&exporter->wake);
     wake_unlock(&exporter->wake);
     (void)pthread_join(exporter->thread, NULL); /* fails only for a thread that was joined */

@@ -5,11 +5,12 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/timer.h"
 #include "transport/transport_internal.h"
 
 uint64_t transport_now(const struct transport *transport)
 {
-    return uv_now(transport->config.loop);
+    return timer_now_ms(transport->config.loop);
 }
 
 /* --- time: handshake timeouts and the next connections --- */
@@ -57,8 +58,7 @@ void transport_reschedule(struct transport *transport)
     if (next == 0)
         (void)uv_timer_stop(&transport->timer);
     else
-        (void)uv_timer_start(&transport->timer, on_timer, next > now ? next - now : 0,
-                             0); /* fails only while the handle closes */
+        timer_start(&transport->timer, on_timer, next > now ? next - now : 0, 0);
 }
 
 /* --- start and stop --- */

@@ -68,7 +68,7 @@ struct link {
     bool is_stale;                  /* a link that this node opened: the other node has a new certificate */
     uint64_t aged_ms;               /* when the link is to be replaced because of its age */
     uint32_t tls_serial;            /* number of this node's certificate at the handshake */
-    uint64_t deadline_ms;           /* for the handshake, uv_now(); 0: none */
+    uint64_t deadline_ms;           /* for the handshake, timer_now_ms(); 0: none */
     uint64_t since_ms;              /* when the link was opened */
     char where[HELLO_ADDRESS_SIZE]; /* address of the other node, for the log */
     struct hello remote;

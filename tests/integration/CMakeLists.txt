@@ -71,6 +71,10 @@ foreach(file ${files})
   chronos_integration_test(${name} ${arguments})
 endforeach()
 
+# What the tests of this folder run.
+add_custom_target(programs)
+add_dependencies(programs chronos chronosctl chronos-agent chronos_plugin_check chronos-openapi chronos-swarm chronos-write-snapshot stepped)
+
 # Writes the input of test_store_check.py.
 add_executable(chronos-write-snapshot write_snapshot.c)
 target_link_libraries(chronos-write-snapshot PRIVATE chronos_flags chronos_state)

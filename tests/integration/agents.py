@@ -45,7 +45,9 @@ def token(node, **fields):
 class Agent:
     """`wrapper` comes before each command line, such as ["ip", "netns", "exec", "a"]; it must exec the program."""
 
-    def __init__(self, name, environment=None, wrapper=(), program=PROGRAM):
+    def __init__(self, name, environment=None, wrapper=(), program=PROGRAM, clock=None):
+        if clock:
+            program, environment = clock.programs / PROGRAM.relative_to(BUILD), {**clock.environment, **(environment or {})}
         self.name, self.wrapper, self.program = name, list(wrapper), program
         self.work = Path(tempfile.mkdtemp(prefix="chronos-agent-"))
         self.data_dir = self.work / "data"

@@ -68,16 +68,17 @@ class Answer:
 
 
 class Node:
-    """One daemon with its own data directory. `config` is YAML text; without it the embedded defaults apply."""
+    """One daemon with its own data directory. `config` is YAML text; without it the embedded defaults apply. `clock`: see clock.py."""
 
-    def __init__(self, config=None, data_dir=None, environment=None, program=None):
+    def __init__(self, config=None, data_dir=None, environment=None, program=None, clock=None):
         self.work = Path(tempfile.mkdtemp(prefix="chronos-test-"))
         self.data_dir = Path(data_dir) if data_dir else self.work / "data"
         self.config = config
         self.environment = environment or {}
+        self.clock = clock
         self.headers = {}  # for every request
         self.tls = None  # an ssl.SSLContext: the requests use HTTPS
-        self.program = program or BUILD / "bin" / "chronos"
+        self.program = program or (clock.programs if clock else BUILD) / "bin" / "chronos"
         self.arguments = []  # further arguments of the command line
         self.process = None
         self.port = None
@@ -97,7 +98,8 @@ class Node:
         return {"PATH": os.environ["PATH"], "CHRONOS_CLUSTER_DATA_DIR": str(self.data_dir),
                 "CHRONOS_SERVER_HTTP_ADDRESS": "127.0.0.1:0", "CHRONOS_STORAGE_BACKEND": BACKEND,
                 "CHRONOS_CLUSTER_NODE_ID": "node-1", "CHRONOS_STORAGE_MIN_FREE": "16MiB",
-                **{k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")}, **self.environment}
+                **{k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")},
+                **(self.clock.environment if self.clock else {}), **self.environment}
 
     def spawn(self):
         """Starts the process without waiting."""
@@ -169,7 +171,7 @@ class Node:
             answer = Answer(response.status, response.headers, response.read())
         finally:
             connection.close()
-        if self.program == BUILD / "bin" / "chronos":  # not an older version
+        if self.program in (BUILD / "bin" / "chronos", BUILD / "stepped" / "bin" / "chronos"):  # not an older version
             openapi.check(BUILD / "tests" / "chronos-openapi", method, path, answer)
         return answer
 

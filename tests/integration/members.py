@@ -25,7 +25,7 @@ def free_port(host):
 class Member(Node):
     """Node `number` of a cluster, at NETWORK.<number>; it asks the nodes in `peers` to admit it."""
 
-    def __init__(self, number, peers=(), bootstrap=False, name=None, extra=""):
+    def __init__(self, number, peers=(), bootstrap=False, name=None, extra="", clock=None):
         self.number, self.name = number, name or f"chronos-{number}"
         self.host = f"{NETWORK}.{number}"
         self.raft = f"{self.host}:{free_port(self.host)}"
@@ -42,7 +42,7 @@ cluster:
 executors:
   shell: {{}}
 {extra}
-""", environment={"CHRONOS_CLUSTER_NODE_ID": self.name})
+""", environment={"CHRONOS_CLUSTER_NODE_ID": self.name}, clock=clock)
 
     def begin(self):
         """Starts the node and waits only until it listens, because a majority may be missing."""
@@ -55,10 +55,10 @@ executors:
 
 
 class Cluster:
-    def __init__(self, size=3, extra=""):
+    def __init__(self, size=3, extra="", clock=None):
         self.nodes = []
         for number in range(1, size + 1):
-            self.nodes.append(Member(number, peers=self.nodes[:], bootstrap=number == 1, extra=extra))
+            self.nodes.append(Member(number, peers=self.nodes[:], bootstrap=number == 1, extra=extra, clock=clock))
 
     def __enter__(self):
         for node in self.nodes:  # the order of the documentation: the first node is the leader before the others join

@@ -1,8 +1,8 @@
 #include "agent/autonomous/autonomy.h"
 
-#include "agent/clocks.h"
 #include "agent/cron/adoptions.h"
 #include "agent/keeper.h"
+#include "base/system_clock.h"
 #include "base/zoneinfo.h"
 
 /* --- the machine --- */
@@ -10,13 +10,13 @@
 static int64_t wall_ms(void *arg)
 {
     (void)arg;
-    return walltime_ms();
+    return clock_wall_ms();
 }
 
 static int64_t boot_ms(void *arg)
 {
     (void)arg;
-    return boottime_ms();
+    return clock_boot_ms();
 }
 
 static bool is_paused(void *arg)
@@ -128,7 +128,7 @@ static void take_stage(struct copies *copies, struct kept_copy *kept, const stru
         return;
     }
     if (kept->stage == KEPT_TO_ADOPT || kept->stage == KEPT_FAILED)
-        copy_start_after(copies, kept, line->since_ms != 0 ? line->since_ms : walltime_ms());
+        copy_start_after(copies, kept, line->since_ms != 0 ? line->since_ms : clock_wall_ms());
     copy_set_stage(copies, kept, line->stage == ADOPTION_STOOD_DOWN ? KEPT_STOOD_DOWN : KEPT_ACTIVE, line->text);
 }
 
@@ -185,8 +185,8 @@ int64_t autonomy_work(struct keeper *keeper)
     int64_t next_ms = copies_work(autonomy->copies);
     if (copies_are_settled(autonomy->copies)) { /* a line goes back to cron only after its due times have started */
         const int64_t lines_ms = adoptions_work(keeper->adoptions);
-        if (lines_ms != INT64_MAX && boottime_ms() + lines_ms - walltime_ms() < next_ms)
-            next_ms = boottime_ms() + lines_ms - walltime_ms();
+        if (lines_ms != INT64_MAX && clock_boot_ms() + lines_ms - clock_wall_ms() < next_ms)
+            next_ms = clock_boot_ms() + lines_ms - clock_wall_ms();
     }
     for (uint32_t i = autonomy->is_removed ? copies_count(autonomy->copies) : 0; i-- > 0;)
         next_ms = forget(keeper, copies_at(autonomy->copies, i)) ? 0 : next_ms;

@@ -7,6 +7,7 @@
 #include "agent/cron/replace.h"
 #include "agent/text.h"
 #include "base/file.h"
+#include "base/system_clock.h"
 
 enum {
     LINES_MAX = 2 * CRON_INVENTORY_ENTRIES_MAX,
@@ -66,7 +67,7 @@ static bool keep_line(void *arg, const struct cron_line *read)
 
 static enum status read_lines(struct crontab *crontab, struct error *err)
 {
-    const time_t now = time(NULL);
+    const time_t now = (time_t)(clock_wall_ms() / 1000);
     const enum status status = cron_file_read(crontab->system.root, crontab->path, &crontab->file, err);
     if (status == STATUS_IO && (crontab->file.note == CRON_NOTE_LINK || crontab->file.note == CRON_NOTE_SPECIAL))
         return error_set(err, STATUS_NOT_FOUND, "%.200s is not a regular file", crontab->path);

@@ -8,9 +8,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "agent/clocks.h"
 #include "agent/keeper.h"
 #include "agent/sockets.h"
+#include "base/system_clock.h"
 
 enum {
     READ_EVERY_MS = 60 * 60 * 1000, /* the stamp does not cover users from the network, or the database of rpm */
@@ -236,7 +236,7 @@ static void tell(struct keeper *keeper)
 int64_t inventory_work(struct keeper *keeper)
 {
     struct inventory *inventory = &keeper->inventory;
-    const int64_t now_ms = boottime_ms();
+    const int64_t now_ms = clock_boot_ms();
     if (inventory->pipe >= 0 && now_ms >= inventory->deadline_ms)
         give_up(inventory, "a disk or the user database does not answer");
     if (inventory->pipe < 0 && inventory->child == 0 && now_ms >= inventory->look_ms)

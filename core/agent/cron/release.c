@@ -4,11 +4,11 @@
 #include <poll.h>
 #include <stdio.h>
 
-#include "agent/clocks.h"
 #include "agent/cron/handover.h"
 #include "agent/exit.h"
 #include "agent/settings.h"
 #include "agent/sockets.h"
+#include "base/system_clock.h"
 
 enum { RETRY_MS = 200, COMMAND_MAX_MS = 3 * HANDOVER_MINUTE_MS };
 
@@ -100,7 +100,7 @@ static bool is_agent_running(const struct paths *paths)
  * release_lines look for markers, and change nothing. */
 static int64_t latest_ms(const struct paths *paths)
 {
-    const int64_t now_ms = walltime_ms();
+    const int64_t now_ms = clock_wall_ms();
     if (now_ms < handover_opening_ms(now_ms))
         return 0;
     return is_agent_running(paths) ? handover_closing_ms(now_ms) : INT64_MAX;
@@ -117,19 +117,19 @@ int release_main(const struct paths *paths)
                               .arg = &is_found,
                               .clock = &clock_system,
                               .tell = print_result};
-    for (const int64_t deadline_ms = boottime_ms() + COMMAND_MAX_MS; boottime_ms() < deadline_ms;) {
+    for (const int64_t deadline_ms = clock_boot_ms() + COMMAND_MAX_MS; clock_boot_ms() < deadline_ms;) {
         release.latest_ms = latest_ms(paths);
         const enum status status = release_lines(&release);
         if (!is_found)
             (void)puts("This host has no adopted lines.");
         if (status != STATUS_STALE)
             return status == STATUS_OK ? AGENT_EXIT_OK : AGENT_EXIT_FAILED;
-        const int64_t now_ms = walltime_ms();
+        const int64_t now_ms = clock_wall_ms();
         const int wait_ms = now_ms > release.latest_ms ? (int)(handover_next_ms(now_ms) - now_ms) : RETRY_MS;
         if (wait_ms > RETRY_MS && !handover_is_open(now_ms))
             (void)printf("Waiting %d s, so that no minute runs twice or not at all.\n", (wait_ms + 999) / 1000);
         (void)fflush(stdout);
-        (void)poll(NULL, 0, handover_is_open(now_ms) ? RETRY_MS : wait_ms);
+        (void)clock_poll(NULL, 0, handover_is_open(now_ms) ? RETRY_MS : wait_ms);
     }
     return complain(AGENT_EXIT_FAILED, "another program keeps changing a crontab; try again");
 }

@@ -6,17 +6,16 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/signalfd.h>
-#include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "agent/clocks.h"
 #include "agent/supervisor/as_cron.h"
 #include "agent/supervisor/session.h"
 #include "agent/supervisor/setup.h"
 #include "agent/supervisor/spool.h"
 #include "base/limits.h"
 #include "base/logging.h"
+#include "base/system_clock.h"
 #include "execute/dispatcher.h"
 #include "execute/job.h"
 #include "execute/run_values.h"
@@ -39,7 +38,7 @@ struct supervisor {
     struct dispatcher *dispatcher; /* NULL: none yet */
     struct spool spool;
     struct bytes output; /* once the attempt has ended */
-    int wakeup, signals, timer;
+    int wakeup, signals;
     int64_t began_ms;
     int64_t kill_ms; /* after a cancel: the end of its grace period */
     bool is_start_written;
@@ -47,10 +46,8 @@ struct supervisor {
 
 static uint64_t boot_ns(void *arg)
 {
-    struct timespec now;
     (void)arg;
-    (void)clock_gettime(CLOCK_BOOTTIME, &now); /* cannot fail */
-    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+    return clock_boot_ns();
 }
 
 static int64_t earlier(int64_t a, int64_t b)
@@ -116,7 +113,7 @@ static void give_up(struct supervisor *s, enum run_status outcome, enum reason r
     const bool is_open = attempts_write_off(&s->attempts, s->attempt);
     const struct attempt_times times = attempts_times(&s->attempts, s->attempt);
     if (is_open)
-        verdict_without_result(s->attempt, &times, boot_ns(NULL), outcome, reason, error);
+        verdict_without_result(s->attempt, &times, clock_boot_ns(), outcome, reason, error);
     else
         verdict_of_result(s->attempt, &times);
     attempt_move(s->attempt, ATTEMPT_FINISHED);
@@ -137,7 +134,7 @@ static void give_up_cancelled(struct supervisor *s, const char *error)
 static void cancel(struct supervisor *s, enum reason reason, int64_t grace_ms)
 {
     struct attempt *attempt = s->attempt;
-    const int64_t kill_ms = boottime_ms() + grace_ms;
+    const int64_t kill_ms = clock_boot_ms() + grace_ms;
     if (has_ended(s) || (attempt->cancel != REASON_NONE && kill_ms >= s->kill_ms))
         return;
     attempt->cancel = attempt->cancel != REASON_NONE ? attempt->cancel : reason;
@@ -178,7 +175,7 @@ static int64_t check_lease(struct supervisor *s)
 {
     if (s->given.lease_until_ms == 0 || s->given.assignment->outlives_lease)
         return INT64_MAX;
-    const int64_t kill_ms = s->given.lease_until_ms - KILL_MARGIN_MS, left_ms = kill_ms - boottime_ms();
+    const int64_t kill_ms = s->given.lease_until_ms - KILL_MARGIN_MS, left_ms = kill_ms - clock_boot_ms();
     if (left_ms > s->given.assignment->lease_grace_ms)
         return kill_ms - s->given.assignment->lease_grace_ms;
     cancel(s, REASON_NODE_LOSS, left_ms > 0 ? left_ms : 0);
@@ -194,11 +191,11 @@ static int64_t check_timeout(struct supervisor *s, const struct attempt_times *t
         (times->called ? (int64_t)(times->started_ns / NS_PER_MS) : s->began_ms) + 1 + attempt->timeout_ms;
     if (attempt->cancel == REASON_NONE && (attempt->timeout_ms == 0 || times->waits))
         return INT64_MAX;
-    if (attempt->cancel == REASON_NONE && boottime_ms() < at_ms)
+    if (attempt->cancel == REASON_NONE && clock_boot_ms() < at_ms)
         return at_ms;
     if (attempt->cancel == REASON_NONE)
         cancel(s, REASON_TIMEOUT, s->given.assignment->grace_ms);
-    if (!has_ended(s) && boottime_ms() >= s->kill_ms + WRITE_OFF_MS)
+    if (!has_ended(s) && clock_boot_ms() >= s->kill_ms + WRITE_OFF_MS)
         give_up_cancelled(s, VERDICT_NOT_ENDED);
     return s->kill_ms + WRITE_OFF_MS;
 }
@@ -236,22 +233,21 @@ static void write_live_output(struct supervisor *s)
     capture_unref(capture);
 }
 
+/* The wait does not count a suspend, but it is never longer than SUPERVISOR_OUTPUT_EVERY_MS. */
 static void wait_until(const struct supervisor *s, int64_t at_ms)
 {
-    const struct itimerspec at = {.it_value = {(time_t)(at_ms / 1000), (long)(at_ms % 1000) * NS_PER_MS}};
+    const int64_t left_ms = at_ms - clock_boot_ms();
     struct pollfd polled[] = {{.fd = s->wakeup, .events = POLLIN},
                               {.fd = s->signals, .events = POLLIN},
-                              {.fd = s->timer, .events = POLLIN},
                               {.fd = s->given.files.control, .events = POLLIN}};
     eventfd_t count;
-    (void)timerfd_settime(s->timer, TFD_TIMER_ABSTIME, &at, NULL); /* also clears it */
-    (void)poll(polled, sizeof polled / sizeof polled[0], -1);      /* the caller checks everything */
+    (void)clock_poll(polled, sizeof polled / sizeof polled[0], left_ms > 0 ? left_ms : 0); /* the caller checks all */
     (void)eventfd_read(s->wakeup, &count);
 }
 
 static void watch(struct supervisor *s)
 {
-    int64_t output_ms = boottime_ms() + SUPERVISOR_OUTPUT_EVERY_MS;
+    int64_t output_ms = clock_boot_ms() + SUPERVISOR_OUTPUT_EVERY_MS;
     while (!has_ended(s)) {
         while (attempts_take_posted(&s->attempts) != NULL)
             continue;
@@ -260,9 +256,9 @@ static void watch(struct supervisor *s)
         take_orders(s);
         const int64_t lease_ms = check_lease(s);
         const int64_t next_ms = earlier(lease_ms, check_timeout(s, &times));
-        if (boottime_ms() >= output_ms) {
+        if (clock_boot_ms() >= output_ms) {
             write_live_output(s);
-            output_ms = boottime_ms() + SUPERVISOR_OUTPUT_EVERY_MS;
+            output_ms = clock_boot_ms() + SUPERVISOR_OUTPUT_EVERY_MS;
         }
         if (!has_ended(s))
             wait_until(s, earlier(next_ms, output_ms));
@@ -282,8 +278,7 @@ static enum status open_events(struct supervisor *s, struct error *err)
     (void)sigaddset(&set, SIGTERM);
     (void)sigprocmask(SIG_BLOCK, &set, NULL);
     if ((s->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK)) < 0 ||
-        (s->wakeup = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0 ||
-        (s->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC)) < 0)
+        (s->wakeup = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0)
         return error_set_errno(err, STATUS_IO, errno, "cannot set up the supervisor");
     return STATUS_OK;
 }
@@ -357,7 +352,7 @@ static void write_result(struct supervisor *s)
     for (int tries = 1; !slot_write_report(&s->given.files, report, needs_store) && tries < RESULT_TRIES; tries++) {
         if (tries == 1)
             LOG_ERROR("cannot write the result of a run; retrying", LOG_STRING("job", attempt->job_name));
-        (void)sleep(1);
+        (void)clock_poll(NULL, 0, 1000);
     }
 }
 
@@ -368,7 +363,7 @@ void supervise(const struct supervision *supervision)
     struct error err;
     clock = (struct clock){.wall_ms = clock_system.wall_ms, .monotonic_ns = boot_ns, .arg = clock_system.arg};
     s.given = *supervision;
-    s.began_ms = boottime_ms();
+    s.began_ms = clock_boot_ms();
     spool_init(&s.spool, s.given.files.output);
     if (add_attempt(&s, &clock, &err) != STATUS_OK)
         return;

@@ -6,6 +6,7 @@
 #include "api/access/access_internal.h"
 #include "api/request/operation.h"
 #include "base/clock.h"
+#include "base/system_clock.h"
 #include "base/task.h"
 
 #define PROVIDER_KNOWN_NS (UINT64_C(600) * 1000000000)
@@ -51,7 +52,7 @@ static void run(struct task *task)
                                      .redirect_uri = call->redirect_uri,
                                      .verifier = call->texts.verifier,
                                      .nonce = call->texts.nonce,
-                                     .now_s = clock_system.wall_ms(clock_system.arg) / 1000};
+                                     .now_s = clock_wall_ms() / 1000};
     call->status = STATUS_OK;
     if (!call->has_metadata)
         call->status = oidc_discover(&call->client, &call->metadata, &call->err);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/request/context.h"
+#include "base/system_clock.h"
 #include "history/run_history.h"
 #include "index/due_runs.h"
 
@@ -75,9 +76,9 @@ enum status list_overview_read(struct list_overview *overview, struct state_view
         status = zone_table_new(overview->loader, &overview->zones, err);
     if (status != STATUS_OK || !overview->reads_tags)
         return status;
-    const uint64_t begin_ns = uv_hrtime();
+    const uint64_t begin_ns = clock_monotonic_ns();
     status = all_tags_read(&overview->scan.caller.scope, view, &overview->tags, err);
-    overview->tags_took_ns = uv_hrtime() - begin_ns;
+    overview->tags_took_ns = clock_monotonic_ns() - begin_ns;
     return status;
 }
 

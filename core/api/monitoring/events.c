@@ -19,6 +19,7 @@
 #include "api/request/answer.h"
 #include "api/request/bearer.h"
 #include "api/request/route.h"
+#include "base/timer.h"
 #include "scheduler/pause_table.h"
 #include "state/restores.h"
 
@@ -77,7 +78,7 @@ struct events {
 
 static uint64_t now_ms(const struct events *events)
 {
-    return uv_now(events->api->config.loop);
+    return timer_now_ms(events->api->config.loop);
 }
 
 static void begin_turn(struct events *events)
@@ -426,7 +427,7 @@ static void arm(struct events *events)
         at = events->served_ms + GATHER_MS;
     if (events->has_more)
         at = now;
-    (void)uv_timer_start(&events->timer, on_timer, at > now ? at - now : 0, 0); /* fails only for a closed handle */
+    timer_start(&events->timer, on_timer, at > now ? at - now : 0, 0);
 }
 
 static void serve_group(struct events *events, struct group *group, struct state_view *view)

@@ -11,6 +11,7 @@
 #include "api/request/origin.h"
 #include "api/request/refusals.h"
 #include "api/request/request_internal.h"
+#include "base/timer.h"
 #include "job/field_errors.h"
 #include "state/level.h"
 
@@ -272,7 +273,7 @@ void operation_retry_later(struct operation *operation, void (*again)(struct ope
     operation->next_retry = api->pending->retries;
     api->pending->retries = operation;
     if (!uv_is_active((uv_handle_t *)&api->pending->retry_timer))
-        (void)uv_timer_start(&api->pending->retry_timer, on_retry_timer, RETRY_MS, 0); /* cannot fail with a callback */
+        timer_start(&api->pending->retry_timer, on_retry_timer, RETRY_MS, 0);
 }
 
 bool operation_retry_cancel(struct operation *operation)
@@ -289,5 +290,5 @@ bool operation_retry_cancel(struct operation *operation)
 void operations_retry(struct api *api)
 {
     if (api->pending->retries != NULL) /* later, so that the proposers of this batch get their answers first */
-        (void)uv_timer_start(&api->pending->retry_timer, on_retry_timer, 0, 0);
+        timer_start(&api->pending->retry_timer, on_retry_timer, 0, 0);
 }

@@ -11,6 +11,7 @@
 #include "api/request/bearer.h"
 #include "api/request/job_scope.h"
 #include "base/logging.h"
+#include "base/timer.h"
 
 enum {
     LOOK_MS = 200,
@@ -86,7 +87,7 @@ static void next_attempt(struct follower *follower, uint64_t size)
 static void on_failure(struct follower *follower)
 {
     struct followers *all = follower->all;
-    uint64_t now = uv_now(all->api->config.loop);
+    uint64_t now = timer_now_ms(all->api->config.loop);
     bool is_over = follower->reading.newest > follower->attempt;
     if (is_over && !follower->is_only_attempt) { /* the node that ran it is lost: continue with the next attempt */
         next_attempt(follower, 0);
@@ -245,7 +246,7 @@ static void on_timer(uv_timer_t *timer)
 static void arm(struct followers *all, uint64_t delay_ms)
 {
     if (!all->is_closed)
-        (void)uv_timer_start(&all->timer, on_timer, delay_ms, 0); /* fails only for a closed handle */
+        timer_start(&all->timer, on_timer, delay_ms, 0);
 }
 
 static void on_drained(void *arg)

@@ -7,6 +7,7 @@
 #include "api/request/route.h"
 #include "api/request/scan.h"
 #include "api/search/search.h"
+#include "base/timer.h"
 #include "state/level.h"
 
 enum {
@@ -72,7 +73,7 @@ static void on_timer(uv_timer_t *timer)
 static void retry_later(struct searches *all)
 {
     if (!uv_is_active((uv_handle_t *)&all->timer))
-        (void)uv_timer_start(&all->timer, on_timer, RETRY_MS, 0); /* fails only for a closed handle */
+        timer_start(&all->timer, on_timer, RETRY_MS, 0);
 }
 
 /* --- nodes --- */

@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/id.h"
+#include "base/system_clock.h"
 #include "ctl/client/servers.h"
 
 static const char key_name[] = "Idempotency-Key: ";
@@ -47,11 +48,6 @@ struct client {
     char curl_error[CURL_ERROR_SIZE];
     struct error save_error; /* code OK: no error */
 };
-
-static int64_t now_ms(void)
-{
-    return (int64_t)(clock_system.monotonic_ns(clock_system.arg) / 1000000);
-}
 
 static void sleep_ms(int64_t ms)
 {
@@ -581,7 +577,7 @@ static enum status call_once(struct client *client, const struct request *reques
     unsigned count = request->server > 0 ? 1 : client->server_count;
     for (unsigned i = 0; i < count; i++) {
         unsigned at = (first + i) % client->server_count;
-        int64_t left_ms = deadline_ms - now_ms();
+        int64_t left_ms = deadline_ms - clock_monotonic_ms();
         if (i > 0 && left_ms <= 0)
             break;
         client->tried = i + 1;
@@ -642,7 +638,7 @@ static bool is_key_refused(const struct response *response)
 enum status client_call(struct client *client, const struct request *request, struct response *ret, struct error *err)
 {
     struct response response = {.status = 0};
-    int64_t deadline_ms = now_ms() + client->timeout_ms, wait_ms;
+    int64_t deadline_ms = clock_monotonic_ms() + client->timeout_ms, wait_ms;
     client->key_header[0] = '\0';
     client->is_doubtful = false;
     client->limited = 0;
@@ -651,7 +647,7 @@ enum status client_call(struct client *client, const struct request *request, st
     for (;;) {
         if (call_once(client, request, deadline_ms, &response, err) != STATUS_OK) {
             response_deinit(&response);
-            if (!may_ask_again(client, err, deadline_ms - now_ms()))
+            if (!may_ask_again(client, err, deadline_ms - clock_monotonic_ms()))
                 return err->code;
             sleep_ms(RETRY_DEFAULT_MS);
             continue;
@@ -663,7 +659,7 @@ enum status client_call(struct client *client, const struct request *request, st
             continue;
         }
         client->limited += response.status == 429;
-        wait_ms = retry_wait(client, request, &response, deadline_ms - now_ms());
+        wait_ms = retry_wait(client, request, &response, deadline_ms - clock_monotonic_ms());
         if (request->piece != NULL && response.status == 503) { /* the caller looks at the run before it asks again */
             client->current = (client->current + 1) % client->server_count;
             break;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/job/jobs.h"
@@ -78,7 +79,7 @@ static void count_late(struct overview *overview, const char *job)
 
 static int read_late(struct invocation *invocation, struct overview *overview, char *message)
 {
-    const int64_t now_ms = clock_system.wall_ms(clock_system.arg);
+    const int64_t now_ms = clock_wall_ms();
     char path[96];
     const cJSON *run;
     cJSON *answer;
@@ -95,7 +96,7 @@ static int read_late(struct invocation *invocation, struct overview *overview, c
 static int read_starts(struct invocation *invocation, double *ret, char *message)
 {
     static const char *const started[] = {"success", "failed", "running"};
-    const int64_t until_ms = clock_system.wall_ms(clock_system.arg) / MINUTE_MS * MINUTE_MS;
+    const int64_t until_ms = clock_wall_ms() / MINUTE_MS * MINUTE_MS;
     char path[160], from[TIME_TEXT_SIZE], until[TIME_TEXT_SIZE];
     int64_t count = 0;
     cJSON *answer;
@@ -204,7 +205,7 @@ static void write_loss(const cJSON *loss, struct buffer *text)
     if (more > 0)
         buffer_appendf(text, " and %" PRId64 " more", more);
     if (member_time(loss, "since", &since_ms)) {
-        show_relative(since_ms, clock_system.wall_ms(clock_system.arg), since);
+        show_relative(since_ms, clock_wall_ms(), since);
         buffer_appendf(text, " (%s)", since);
     }
 }
@@ -306,7 +307,7 @@ static void append_approvals(const struct invocation *invocation, const cJSON *a
         char since[RELATIVE_TEXT_SIZE] = "?";
         int64_t since_ms;
         if (member_time(approval, "since", &since_ms))
-            show_relative(since_ms, clock_system.wall_ms(clock_system.arg), since);
+            show_relative(since_ms, clock_wall_ms(), since);
         buffer_clear(&text);
         buffer_appendf(&text, "%s asked %s; chronosctl run approve %s", job != NULL ? job : "?", since,
                        id != NULL ? id : "RUN");
@@ -327,7 +328,7 @@ static void append_when(struct buffer *text, const char *words, const cJSON *ite
     int64_t at_ms;
     if (!member_time(item, name, &at_ms))
         return;
-    show_relative(at_ms, clock_system.wall_ms(clock_system.arg), when);
+    show_relative(at_ms, clock_wall_ms(), when);
     buffer_appendf(text, ", %s %s", words, when);
 }
 
@@ -438,7 +439,7 @@ static void add_time(struct table *table, const cJSON *item, const char *name)
     char text[RELATIVE_TEXT_SIZE] = "";
     int64_t at_ms;
     if (member_time(item, name, &at_ms))
-        show_relative(at_ms, clock_system.wall_ms(clock_system.arg), text);
+        show_relative(at_ms, clock_wall_ms(), text);
     table_cell(table, CELL_PLAIN, text);
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/system_clock.h"
 #include "cron/command_name.h"
 #include "cron/lines.h"
 #include "cron/system.h"
@@ -461,7 +462,7 @@ static enum status compile(struct crontab *tab, const struct entry *entry, bool 
     cJSON_Delete(json);
     if (status != STATUS_OK)
         return status;
-    *ret_has_time = schedule_check_reachable(schedule, clock_system.wall_ms(clock_system.arg), &ignored) == STATUS_OK;
+    *ret_has_time = schedule_check_reachable(schedule, clock_wall_ms(), &ignored) == STATUS_OK;
     schedule_free(schedule);
     return STATUS_OK;
 }

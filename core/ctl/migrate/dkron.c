@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/json.h"
+#include "base/system_clock.h"
 #include "ctl/manifest/json.h"
 #include "ctl/migrate/dkron_job.h"
 #include "ctl/terminal/show.h"
@@ -195,8 +196,7 @@ static void add_notes(const struct conversion *all)
 
 void migrate_dkron(struct migration *migration, const struct migrate_text *text, const char *timezone)
 {
-    struct conversion all = {
-        .migration = migration, .timezone = timezone, .now_ms = clock_system.wall_ms(clock_system.arg)};
+    struct conversion all = {.migration = migration, .timezone = timezone, .now_ms = clock_wall_ms()};
     struct error err;
     cJSON *json = NULL, *list = NULL;
     if (!migration_spend(migration, MIGRATE_READ_VALUES, json_size_of_text(text->text.data, text->text.size).values))

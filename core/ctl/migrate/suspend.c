@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/migrate/kube_internal.h"
@@ -32,11 +33,6 @@ struct suspension {
 };
 
 static char several; /* in `jobs`: more than one job has the tag */
-
-static int64_t now_ms(void)
-{
-    return clock_system.wall_ms(clock_system.arg);
-}
 
 static bool is_operand(const char *operand, const char *key)
 {
@@ -97,7 +93,7 @@ static void take_cron_job(struct suspension *s, const cJSON *cron_job)
                          .cron_job = cron_job,
                          .space = member_string(metadata, "namespace"),
                          .name = member_string(metadata, "name"),
-                         .now_ms = now_ms(),
+                         .now_ms = clock_wall_ms(),
                          .deadline_ms = s->deadline_ms,
                          .said = &said};
     if (h.space == NULL || h.name == NULL)
@@ -167,7 +163,7 @@ static int run_pass(struct suspension *s)
 
 static void sleep_until(int64_t ms)
 {
-    const int64_t left_ms = ms - now_ms();
+    const int64_t left_ms = ms - clock_wall_ms();
     if (left_ms > 0) /* an early wake-up only asks a little early */
         (void)nanosleep(&(struct timespec){.tv_sec = left_ms / 1000, .tv_nsec = left_ms % 1000 * 1000000}, NULL);
 }

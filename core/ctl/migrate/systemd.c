@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 
 #define DAY_MS (INT64_C(24) * 60 * 60 * 1000)
 
@@ -181,7 +182,7 @@ static void add_description(struct timer *t, cJSON *json)
 static enum status check_times(struct timer *t, const cJSON *json, struct error *err)
 {
     struct schedule *schedule;
-    int64_t now_ms = clock_system.wall_ms(clock_system.arg);
+    int64_t now_ms = clock_wall_ms();
     enum status status = migration_schedule(t->migration, json, &schedule, err);
     if (status != STATUS_OK)
         return status;

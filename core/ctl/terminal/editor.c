@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 
 enum { TEXT_MODE = 0600, COMMAND_SIZE = 4096, NOT_FOUND_CODE = 127, SIGNAL_CODE = 128 };
 
@@ -94,10 +95,10 @@ enum status editor_run(struct editor *editor, const struct buffer *text, struct 
         return error_set(err, text->failed, "the text does not fit into memory");
     if (file_write_atomic(editor->path, text->data, text->size, TEXT_MODE, err) != STATUS_OK)
         return err->code;
-    uint64_t began_ns = clock_system.monotonic_ns(clock_system.arg);
+    uint64_t began_ns = clock_monotonic_ns();
     if (start(editor->path, &code, err) != STATUS_OK)
         return err->code;
-    uint64_t took_ms = (clock_system.monotonic_ns(clock_system.arg) - began_ns) / 1000000;
+    uint64_t took_ms = (clock_monotonic_ns() - began_ns) / 1000000;
     if (file_read(editor->path, ret, err) != STATUS_OK)
         return err->code;
     bool changed = ret->size != text->size || memcmp(ret->data, text->data, text->size) != 0;

@@ -3,8 +3,8 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 
+#include "base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
@@ -179,17 +179,10 @@ static int report(struct invocation *invocation, const cJSON *jobs, const struct
     return code == EXIT_CODE_OK && p->done < p->all ? EXIT_CODE_REFUSED : code;
 }
 
-static int64_t monotonic_ms(void)
-{
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now); /* cannot fail with this clock */
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 int cron_wait(struct invocation *invocation, const cJSON *jobs, bool adopts, cJSON *answer)
 {
     const int64_t wait_ms = arguments_duration(&invocation->arguments, "wait", WAIT_DEFAULT_MS);
-    const int64_t began_ms = monotonic_ms();
+    const int64_t began_ms = clock_monotonic_ms();
     bool has_explained = false;
     if (wait_ms == 0 && invocation->format == FORMAT_TABLE)
         cron_say(invocation, CELL_PLAIN, "The hosts have the order. chronosctl cron list shows their progress.");
@@ -197,7 +190,7 @@ int cron_wait(struct invocation *invocation, const cJSON *jobs, bool adopts, cJS
     for (int64_t pause_ms = 0; wait_ms > 0 && code == EXIT_CODE_OK; pause_ms = poll_pause(pause_ms)) {
         struct progress p;
         code = look(invocation, jobs, adopts, &p);
-        const int64_t waited_ms = monotonic_ms() - began_ms, busy = p.busy.known.count;
+        const int64_t waited_ms = clock_monotonic_ms() - began_ms, busy = p.busy.known.count;
         const bool is_over = code == EXIT_CODE_OK && (busy == 0 || waited_ms >= wait_ms);
         if (is_over)
             code = report(invocation, jobs, &p, answer);

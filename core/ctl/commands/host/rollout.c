@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
@@ -327,11 +328,6 @@ struct waiting {
     bool shows_progress, has_line, has_told_pause;
 };
 
-static int64_t monotonic_ms(void)
-{
-    return (int64_t)(clock_system.monotonic_ns(clock_system.arg) / 1000000);
-}
-
 static bool is_interrupted(const struct waiting *waiting)
 {
     return waiting->signal_caught != NULL && *waiting->signal_caught != 0;
@@ -340,7 +336,7 @@ static bool is_interrupted(const struct waiting *waiting)
 static bool is_time_to_look(void *arg)
 {
     const struct waiting *waiting = arg;
-    return is_interrupted(waiting) || monotonic_ms() >= waiting->until_ms;
+    return is_interrupted(waiting) || clock_monotonic_ms() >= waiting->until_ms;
 }
 
 static bool ignore_piece(void *arg, const char *data, size_t size)
@@ -358,7 +354,7 @@ static void wait_at_server(struct invocation *invocation, const char *id, struct
     struct response response;
     struct error ignored;
     api_path(&path, "executions", id, "/output?follow=true");
-    waiting->until_ms = monotonic_ms() + (waiting->shows_progress ? LOOK_MS : QUIET_LOOK_MS);
+    waiting->until_ms = clock_monotonic_ms() + (waiting->shows_progress ? LOOK_MS : QUIET_LOOK_MS);
     const struct request request = {
         .method = "GET", .path = path.data, .piece = ignore_piece, .piece_arg = waiting, .is_over = is_time_to_look};
     if (client_call(invocation->client, &request, &response, &ignored) == STATUS_OK)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 
 enum { AFTER_CHANGE_MS = 1000, QUIET_MS = 5000, EVENT_MAX = 1 << 20 };
 
@@ -75,14 +76,9 @@ static void follow(struct invocation *invocation, int fd)
 
 /* --- the parent --- */
 
-static int64_t monotonic_ms(void)
-{
-    return (int64_t)(clock_system.monotonic_ns(clock_system.arg) / 1000000);
-}
-
 void changes_start(struct changes *changes, struct invocation *invocation)
 {
-    const int64_t now_s = monotonic_ms() / 1000;
+    const int64_t now_s = clock_monotonic_ms() / 1000;
     const pid_t parent = getpid();
     int ends[2];
     *changes = (struct changes){.fd = -1, .child = -1, .second = now_s, .begun_s = now_s};
@@ -117,7 +113,7 @@ static void take_events(struct changes *changes)
 {
     char letters[4096];
     ssize_t size;
-    for (const int64_t now_s = monotonic_ms() / 1000; changes->second < now_s;)
+    for (const int64_t now_s = clock_monotonic_ms() / 1000; changes->second < now_s;)
         changes->starts[++changes->second % CHANGES_WINDOW_S] = 0;
     while (changes->fd >= 0 && (size = read(changes->fd, letters, sizeof letters)) != -1) {
         if (size == 0) { /* the child has ended */
@@ -133,7 +129,7 @@ static void take_events(struct changes *changes)
 
 void changes_mark_read(struct changes *changes)
 {
-    changes->read_ms = monotonic_ms();
+    changes->read_ms = clock_monotonic_ms();
     changes->has_changed = false;
 }
 
@@ -141,7 +137,7 @@ bool changes_wait(struct changes *changes, bool is_moving, enum screen_key *ret_
 {
     for (*ret_key = SCREEN_KEY_NONE;;) {
         const int64_t left_ms =
-            changes->read_ms + (changes->has_changed || is_moving ? AFTER_CHANGE_MS : QUIET_MS) - monotonic_ms();
+            changes->read_ms + (changes->has_changed || is_moving ? AFTER_CHANGE_MS : QUIET_MS) - clock_monotonic_ms();
         /* Keys come first, also if a slow server has used up the time. */
         screen_wait_key(changes->has_changed ? -1 : changes->fd, left_ms > 0 ? (int)left_ms : 0, ret_key);
         take_events(changes);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 #include "ctl/client/newest_run.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/live/live.h"
@@ -76,7 +77,7 @@ static void read_page(struct top *top)
 static void read_view(struct top *top)
 {
     changes_mark_read(&top->changes);
-    top->invocation->now_ms = clock_system.wall_ms(clock_system.arg);
+    top->invocation->now_ms = clock_wall_ms();
     if (top->view == VIEW_HELP) {
         buffer_clear(&top->page.text);
         buffer_append_string(&top->page.text, "\n" KEYS);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/system_clock.h"
 
 enum { TITLE_SIZE = 256 };
 
@@ -42,7 +43,7 @@ static bool only_reads(const struct command *command)
 
 static void set_time(struct invocation *invocation)
 {
-    invocation->now_ms = clock_system.wall_ms(clock_system.arg);
+    invocation->now_ms = clock_wall_ms();
 }
 
 /* --- on a screen --- */

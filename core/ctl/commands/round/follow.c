@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/map.h"
+#include "base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/round/draw.h"
@@ -125,7 +126,7 @@ static int read_again(struct invocation *invocation, const char *id, cJSON **rou
     const int code = round_get(invocation, id, &next);
     if (code != EXIT_CODE_OK)
         return code;
-    invocation->now_ms = clock_system.wall_ms(clock_system.arg);
+    invocation->now_ms = clock_wall_ms();
     cJSON_Delete(*before);
     *before = *round;
     *round = next;
