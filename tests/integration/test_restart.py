@@ -8,11 +8,17 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import BACKEND, ENDED, Node, TestCase, instant, rfc3339, wait_for
+from clock import Clock
+from harness import BACKEND, DEADLINE_S, ENDED, Node, TestCase, instant, rfc3339, wait_for
 
 JOBS = "/api/v1/jobs"
 RUNS = "/api/v1/executions"
 NOBODY = 65534
+HOUR_S = 3600
+MIDNIGHT = instant("2035-01-01T00:00:00Z")
+HOURLY = {"schedule": "@hourly", "timezone": "UTC", "command": "true", "concurrency": "allow"}
+# No timer of the node ends a stop within the deadline of a test.
+PATIENT = "server: {shutdown_timeout: 1h, http: {idle_timeout: 1h, read_timeout: 1h}}\n"
 
 
 def node_of(test, config="", **more):
@@ -135,96 +141,90 @@ sleep 300
             self.assertIn(ran, range(1, len(run["attempts"]) + 1))
 
 
-class DowntimeTest(TestCase):
+def hour(text):
+    return (instant(text) - MIDNIGHT) / HOUR_S
+
+
+def hours(runs):
+    return sorted(hour(run["scheduled_time"]) for run in runs)
+
+
+class SteppedCase(TestCase):
+    """Times are hours since MIDNIGHT. Only a step of the clock makes a job due."""
+
+    def start(self, misfire_threshold="10m"):
+        self.clock = self.enterContext(Clock(MIDNIGHT + 600))
+        self.node = node_of(self, f"scheduler: {{misfire_threshold: {misfire_threshold}}}\n", clock=self.clock)
+        return self.node
+
+    def step_to(self, moment):
+        self.clock.step(MIDNIGHT + moment * HOUR_S - self.clock.now())
+
+    def has_run(self, due, *names):
+        """Waits until each job has a run for this time, and all its runs have ended."""
+        for name in names:
+            wait_for(lambda: due in hours(runs := self.node.executions(name)) and all(r["status"] in ENDED for r in runs), f"{name} at {due}")
+
+    def run_at(self, due, *names):
+        self.step_to(due)
+        self.has_run(due, *names)
+
+    def down_until(self, end):
+        self.node.kill9()
+        self.step_to(end)
+        self.node.start()
+
+    def missed(self, name):
+        ranges = self.node.get(f"{JOBS}/{name}/missed").json["missed"]
+        self.assertFalse(any(r["at_least"] for r in ranges))
+        return [(hour(r["first"]), hour(r["last"]), r["count"], r["reason"]) for r in ranges]
+
+
+class DowntimeTest(SteppedCase):
     """The node is down for a time. Slots in that time run later or are recorded in a range, depending on each job's policy."""
 
-    DOWN_S = 13
-
-    def check(self, node, name, created):
-        """Every second of the schedule has one run or is in one range; returns runs by trigger, and the ranges."""
-        node.end_schedule(name)
-        wait_for(lambda: all(r["status"] in ENDED for r in node.executions(name)), f"the runs of {name}")
-        runs = node.executions(name)[::-1]
-        ranges = node.get(f"{JOBS}/{name}/missed").json["missed"]
-        slots = [instant(r["scheduled_time"]) for r in runs]
-        for r in ranges:
-            first, last = instant(r["first"]), instant(r["last"])
-            self.assertEqual(last - first + 1, r["count"], "a range of seconds without a hole")
-            self.assertFalse(r["at_least"])
-            slots += [first + i for i in range(r["count"])]
-        slots.sort()
-        self.assertEqual(slots, [slots[0] + i for i in range(len(slots))], f"{name}: a slot is missing or doubled")
-        self.assertLessEqual(slots[0] - created, 1)
-        return [r for r in runs if r["trigger"] == "schedule"], [r for r in runs if r["trigger"] == "catchup"], ranges
-
     def test_policies(self):
-        node = node_of(self, "scheduler: {misfire_threshold: 1s}\n")
-        every_second = {"schedule": "* * * * * *", "command": "true", "concurrency": "allow"}
-        jobs = {"one": {"missed_run_policy": "execute_one"}, "all": {"missed_run_policy": "execute_all"},
-                "limited": {"missed_run_policy": "execute_all", "catchup_limit": 3}, "ignore": {"missed_run_policy": "ignore"},
-                "window": {"missed_run_policy": "execute_all", "catchup_window": "10s"}, "default": {},
-                "one-at-a-time": {"missed_run_policy": "execute_all", "concurrency": "forbid", "command": "true"}}
-        created = {
-            name: instant(node.create(name=name, **{**every_second, **more})["created_at"]) for name, more in jobs.items()
-        }
-        node.create(name="off", **every_second, enabled=False)
-        node.create(name="yearly", schedule="0 0 1 1 *", command="true")
-        wait_for(lambda: all(len(node.executions(name)) >= 2 for name in jobs), "two runs of each")
-        node.kill9()
-        down_from = time.time()
-        time.sleep(self.DOWN_S)  # the node must be down for a time
-        node.start()
-        up_at = time.time()
-        wait_for(
-            lambda: all(
-                any(instant(r["scheduled_time"]) > up_at for r in node.executions(n)) for n in jobs if n != "one-at-a-time"),
-            "runs after the downtime")
+        node = self.start()
+        catches_up = {"missed_run_policy": "execute_all"}
+        jobs = {  # fields, first slot that is caught up, reason for the earlier ones
+            "one": ({"missed_run_policy": "execute_one"}, 15, "missed"),
+            "default": ({}, 15, "missed"),
+            "all": (catches_up, 3, None),
+            "limited": ({**catches_up, "catchup_limit": 3}, 13, "catchup_limit"),
+            "ignore": ({"missed_run_policy": "ignore"}, 16, "ignore_missed"),
+            "window": ({**catches_up, "catchup_window": "10h"}, 6, "catchup_window"),
+            "one-at-a-time": ({**catches_up, "concurrency": "forbid"}, 3, None)}
+        for name, (fields, _, _) in jobs.items():
+            node.create(name=name, **{**HOURLY, **fields})
+        node.create(name="off", **HOURLY, enabled=False)
+        node.create(name="yearly", schedule="0 0 1 7 *", command="true")
+        for due in (1, 2):
+            self.run_at(due, *jobs)
+        self.down_until(15.5)
+        self.has_run(15, *(name for name in jobs if name != "ignore"))
+        wait_for(lambda: self.missed("ignore"), "the range")
+        self.run_at(16, *jobs)
 
-        for name in ("one", "default"):
+        for name, (_, first, reason) in jobs.items():
             with self.subTest(name=name):
-                _, caught, ranges = self.check(node, name, created[name])
-                self.assertEqual([r["status"] for r in caught], ["success"])
-                gap, = ranges
-                self.assertEqual((gap["reason"], instant(gap["last"])), ("missed", instant(caught[0]["scheduled_time"]) - 1))
-                self.assertIn(gap["count"], range(self.DOWN_S - 4, self.DOWN_S + 2))
-                self.assertAlmostEqual(instant(gap["first"]), down_from, delta=1.5)
-        with self.subTest(name="all"):
-            _, caught, ranges = self.check(node, "all", created["all"])
-            self.assertEqual(ranges, [])
-            self.assertIn(len(caught), range(self.DOWN_S - 3, self.DOWN_S + 3))
-            self.assertEqual({r["status"] for r in caught}, {"success"})
-        with self.subTest(name="limited"):
-            _, caught, ranges = self.check(node, "limited", created["limited"])
-            gap, = ranges
-            self.assertEqual((len(caught), gap["reason"]), (3, "catchup_limit"))
-            self.assertEqual([instant(r["scheduled_time"]) - instant(gap["last"]) for r in caught], [1, 2, 3])
-        with self.subTest(name="ignore"):
-            _, caught, ranges = self.check(node, "ignore", created["ignore"])
-            gap, = ranges
-            self.assertEqual((caught, gap["reason"]), ([], "ignore_missed"))
-        with self.subTest(name="window"):
-            _, caught, ranges = self.check(node, "window", created["window"])
-            gap, = ranges
-            self.assertEqual(gap["reason"], "catchup_window")
-            self.assertIn(gap["count"], range(1, 6))
-            decided = instant(gap["decided_at"])
-            self.assertGreater(decided - instant(gap["last"]), 10 - 0.1)
-            self.assertLess(decided - instant(gap["last"]), 12)
-        with self.subTest(name="one-at-a-time"):
-            _, caught, _ = self.check(node, "one-at-a-time", created["one-at-a-time"])
-            ran = [r for r in caught if r["status"] == "success"]
-            self.assertIn(len(ran), range(self.DOWN_S - 3, self.DOWN_S + 3))
-            ran.sort(key=lambda r: instant(r["scheduled_time"]))
-            ends = [instant(r["completed_at"]) for r in ran]
-            starts = [instant(r["started_at"]) for r in ran]
-            self.assertTrue(all(end <= start for end, start in zip(ends, starts[1:])), "catch-up runs overlapped")
+                self.assertEqual(hours(node.executions(name, trigger="schedule")), [1, 2, 16])
+                self.assertEqual(hours(node.executions(name, trigger="catchup")), list(range(first, 16)))
+                self.assertEqual({r["status"] for r in node.executions(name)}, {"success"})
+                self.assertEqual(self.missed(name), [(3, first - 1, first - 3, reason)] if reason else [])
+        gap, = node.get(f"{JOBS}/window/missed").json["missed"]
+        self.assertEqual(int(hour(gap["decided_at"])), 15)
+        self.in_turn(node.executions("one-at-a-time"))
         self.assertEqual(node.executions("off") + node.executions("yearly"), [])
-        self.assertEqual(node.get(f"{JOBS}/off/missed").json["missed"], [])
+        self.assertEqual(self.missed("off"), [])
         self.check_pages(node, "limited")
-        total = sum(r["count"] for n in jobs for r in node.get(f"{JOBS}/{n}/missed").json["missed"])
         counted = sum(node.metric(f'chronos_missed_runs_total{{reason="{r}"}}') or 0
                       for r in ("missed", "catchup_limit", "ignore_missed", "catchup_window"))
-        self.assertEqual(counted, total)
+        self.assertEqual(counted, sum(first - 3 for _, first, _ in jobs.values()))
+
+    def in_turn(self, runs):
+        runs = sorted(runs, key=lambda r: r["scheduled_time"])
+        for before, after in zip(runs, runs[1:]):
+            self.assertLessEqual(before["completed_at"], after["started_at"], "runs overlapped")
 
     def check_pages(self, node, name):
         whole = node.get(f"{JOBS}/{name}/missed").json["missed"]
@@ -233,125 +233,93 @@ class DowntimeTest(TestCase):
         self.problem(node.get(f"{JOBS}/{name}/missed?cursor=bQAA"), 400, "MALFORMED")
 
     def test_a_failover_alone_makes_no_slot_missed(self):
-        """Down for less than misfire_threshold (10 s): every slot runs as usual, whatever the policy."""
-        node = node_of(self)
-        job = node.create(name="steady", schedule="* * * * * *", command="true", concurrency="allow",
-                          missed_run_policy="ignore")
-        turns = node.create(name="turns", schedule="* * * * * *", command="true", concurrency="forbid", missed_run_policy="ignore")
-        outages = []
-        for _ in range(3):
-            count = len(node.executions("turns"))
-            wait_for(lambda: len(runs := node.executions("turns")) > count + 1 and runs[0]["status"] in ENDED, "a run that has ended")
-            node.kill9()
-            killed = time.time()
-            time.sleep(2.2)
-            outages.append((killed, time.time()))
-            node.start()
-        on_time, caught, ranges = self.check(node, "steady", instant(job["created_at"]))
-        self.assertEqual((caught, ranges), ([], []))
-        self.assertGreater(len(on_time), 6)
-        on_time, caught, ranges = self.check(node, "turns", instant(turns["created_at"]))
-        self.assertEqual((caught, ranges), ([], []))
-        ran = [run for run in on_time if run["status"] == "success"]
-        late = [run for run in on_time if any(begin < instant(run["scheduled_time"]) < end for begin, end in outages)]
-        self.assertTrue(any(run in ran for run in late))
-        for run in (run for run in on_time if run not in ran):  # on a busy machine, a run can last until the next second
-            due, since = instant(run["scheduled_time"]), "started_at" if run in late else "scheduled_time"
-            self.assertEqual((run["status"], run["reason"]), ("skipped", "overlap"))
-            self.assertTrue(any(instant(other[since]) <= due <= instant(other["completed_at"]) for other in ran),
-                            f"late slots do not overlap each other: {run}")
+        """Down for less than misfire_threshold: every slot runs as usual, whatever the policy."""
+        node = self.start(misfire_threshold="10h")
+        names = ("allow", "forbid")
+        for name in names:
+            node.create(name=name, **{**HOURLY, "concurrency": name}, missed_run_policy="ignore")
+        for due in (1, 4, 7):
+            self.run_at(due, *names)
+            self.down_until(due + 2.2)
+            self.has_run(due + 2, *names)
+        for name in names:
+            runs = node.executions(name)
+            self.assertEqual((hours(runs), self.missed(name)), (list(range(1, 10)), []))
+            self.assertEqual({(r["trigger"], r["status"]) for r in runs}, {("schedule", "success")})
+        self.in_turn(node.executions("forbid"))
 
     def test_every_keeps_its_anchor(self):
-        node = node_of(self)
-        created = instant(node.create(name="anchored", schedule="@every 2s", command="true")["created_at"])
-        wait_for(lambda: node.executions("anchored"), "the first slot")
-        node.kill9()
-        node.start()
-        count = len(node.executions("anchored"))
-        runs = wait_for(lambda: len(r := node.executions("anchored")[::-1]) > count + 1 and r, "two more")
-        self.assertEqual([round(instant(r["scheduled_time"]) - created, 3) for r in runs],
-                         [2.0 * (i + 1) for i in range(len(runs))])
+        node = self.start()
+        created = instant(node.create(name="anchored", schedule="@every 2h", command="true")["created_at"])
+        for count in (1, 2, 3):
+            self.clock.step(created + count * 2 * HOUR_S - self.clock.now())
+            runs = wait_for(lambda: len(r := node.executions("anchored", status="success")) == count and r, f"run {count}")
+            if count == 1:
+                self.down_until(3)
+        self.assertEqual([round(instant(r["scheduled_time"]) - created, 3) for r in runs], [6 * HOUR_S, 4 * HOUR_S, 2 * HOUR_S])
 
     def test_at_that_passed_while_down(self):
-        node = node_of(self, "scheduler: {misfire_threshold: 500ms}\n")
-        at = rfc3339(int(time.time()) + 2)
+        node = self.start()
+        at = rfc3339(MIDNIGHT + HOUR_S)
         for policy in ("execute_one", "ignore"):
             node.create(name=policy, schedule=f"@at {at}", command="true", missed_run_policy=policy)
-        node.kill9()
-        time.sleep(max(0, instant(at) + 1 - time.time()))
-        node.start()
+        self.down_until(2)
         wait_for(lambda: not any(node.get(f"{JOBS}/{p}").json["enabled"] for p in ("execute_one", "ignore")),
                  "both to be disabled")
         run, = node.executions("execute_one")
         self.assertEqual((run["trigger"], run["scheduled_time"], node.ended(run["id"])["status"]), ("catchup", at, "success"))
         self.assertEqual(node.executions("ignore"), [])
-        gap, = node.get(f"{JOBS}/ignore/missed").json["missed"]
-        self.assertEqual((gap["first"], gap["last"], gap["count"], gap["reason"]), (at, at, 1, "ignore_missed"))
+        self.assertEqual(self.missed("ignore"), [(1, 1, 1, "ignore_missed")])
 
 
-class NeverRetroactiveTest(TestCase):
+class NeverRetroactiveTest(SteppedCase):
     def test_disabled_time_is_not_missed(self):
-        node = node_of(self, "scheduler: {misfire_threshold: 100ms}\n")
-        node.create(name="paused", schedule="* * * * * *", command="true", missed_run_policy="execute_all", concurrency="allow")
-        wait_for(lambda: node.executions("paused"), "a run")
-        off = instant(node.post(f"{JOBS}/paused/disable").json["updated_at"])
-        node.kill9()
-        time.sleep(2.5)
-        node.start()
-        on = instant(node.post(f"{JOBS}/paused/enable").json["updated_at"])
-        self.assertGreater(on - off, 2)
-        wait_for(lambda: instant(node.executions("paused")[0]["scheduled_time"]) > on, "a run after it is enabled")
-        slots = [instant(r["scheduled_time"]) for r in node.executions("paused")]
-        self.assertEqual([s for s in slots if off < s <= on], [])
-        self.assertEqual(min(s for s in slots if s > on), int(on) + 1, "the first slot after enabling")
-        self.assertEqual(node.get(f"{JOBS}/paused/missed").json["missed"], [])
+        node = self.start()
+        node.create(name="paused", **HOURLY, missed_run_policy="execute_all")
+        self.run_at(1, "paused")
+        self.assertEqual(node.post(f"{JOBS}/paused/disable").status, 200)
+        self.down_until(3.5)
+        self.assertEqual(node.post(f"{JOBS}/paused/enable").status, 200)
+        self.run_at(4, "paused")
+        self.assertEqual((hours(node.executions("paused")), self.missed("paused")), ([1, 4], []))
 
     def test_an_edit_loses_no_slot_and_invents_none(self):
-        node = node_of(self)
-        node.create(name="edited", schedule="* * * * * *", command="true", concurrency="allow")
-        wait_for(lambda: len(node.executions("edited")) >= 2, "two runs")
-        edit = instant(node.patch(f"{JOBS}/edited", {"schedule": "*/2 * * * * *"}).json["updated_at"])
-        wait_for(lambda: instant(node.executions("edited")[0]["scheduled_time"]) > edit + 3, "runs of the new schedule")
-        slots = sorted(instant(r["scheduled_time"]) for r in node.executions("edited"))
-        before, after = [s for s in slots if s <= edit], [s for s in slots if s > edit]
-        self.assertEqual(before, [before[0] + i for i in range(int(edit - before[0]) + 1)])
-        self.assertEqual({s % 2 for s in after}, {0})
-        self.assertEqual(after, [after[0] + 2 * i for i in range(len(after))])
-        self.assertLessEqual(after[0] - edit, 2)
+        node = self.start()
+        node.create(name="edited", **HOURLY)
+        self.run_at(1, "edited")
+        self.step_to(2.9)  # the edit may arrive before the node has decided the slot of 2
+        self.assertEqual(node.patch(f"{JOBS}/edited", {"schedule": "30 */2 * * *"}).status, 200)
+        self.has_run(2, "edited")
+        for due in (4.5, 6.5):
+            self.run_at(due, "edited")
+        self.assertEqual((hours(node.executions("edited")), self.missed("edited")), ([1, 2, 4.5, 6.5], []))
 
     def test_an_edit_after_downtime_still_owes_what_was_due(self):
         """Slots of the old schedule up to the edit are decided with the old policy."""
-        node = node_of(self, "scheduler: {misfire_threshold: 500ms}\n")
-        node.create(name="owing", schedule="* * * * * *", command="true", concurrency="allow", missed_run_policy="execute_all")
-        wait_for(lambda: node.executions("owing"), "a run")
-        node.kill9()
-        time.sleep(2)
-        node.start()
-        edit = instant(node.patch(f"{JOBS}/owing", {"schedule": "@manually"}).json["updated_at"])
-        slots = sorted(instant(r["scheduled_time"]) for r in node.executions("owing"))
-        self.assertEqual(slots, [slots[0] + i for i in range(int(edit - slots[0]) + 1)])
+        node = self.start()
+        node.create(name="owing", **HOURLY, missed_run_policy="execute_all")
+        self.run_at(1, "owing")
+        self.down_until(3.5)
+        node.end_schedule("owing")
+        self.assertEqual(hours(node.executions("owing")), [1, 2, 3])
 
     def test_other_edits_leave_the_mark_alone(self):
-        node = node_of(self)
-        node.create(name="described", schedule="* * * * * *", command="true", concurrency="allow")
-        end = time.monotonic() + 3
-        edits = 0
-        while time.monotonic() < end:
-            edits += 1
-            self.assertEqual(node.patch(f"{JOBS}/described", {"description": str(edits)}).status, 200)
-        count = len(node.executions("described"))
-        runs = wait_for(lambda: len(r := node.executions("described")) > count and r, "another")
-        slots = sorted(instant(r["scheduled_time"]) for r in runs)
-        self.assertEqual(slots, [slots[0] + i for i in range(len(slots))])
-        self.assertGreater(edits, 10)
+        """An edit follows each step at once, so most arrive before the node has decided the slot."""
+        node = self.start()
+        node.create(name="described", **HOURLY)
+        for due in range(1, 9):
+            self.step_to(due + 0.01)
+            self.assertEqual(node.patch(f"{JOBS}/described", {"description": str(due)}).status, 200)
+            self.has_run(due, "described")
+        self.assertEqual(hours(node.executions("described")), list(range(1, 9)))
 
 
-class StopTest(TestCase):
+class StopTest(SteppedCase):
     def test_waits_for_runs_and_exits_0(self):
-        node = node_of(self)
+        node = node_of(self, PATIENT)
         gate = node.work / "gate"
         node.create(name="last", schedule="@manually", command=f"while [ ! -e {gate} ]; do sleep 0.05; done; echo finished")
-        node.create(name="tick", schedule="* * * * * *", command="true")
+        node.create(name="tick", schedule="* * * * * *", command="true", concurrency="allow")
         run = running(node, node.trigger("last"))
         node.terminate()
         wait_for(lambda: "stopping" in node.log(), "the signal to be taken")
@@ -365,12 +333,12 @@ class StopTest(TestCase):
         self.assertEqual(lost, [])
 
     def test_runs_are_watched_and_cancelled_until_they_have_ended(self):
-        node = node_of(self)
+        node = node_of(self, PATIENT)
         gate = node.work / "gate"
         for name in ("watched", "unwanted"):
             node.create(name=name, schedule="@manually", command=f"echo {name}; while [ ! -e {gate} ]; do sleep 0.05; done")
         watched, unwanted = (running(node, node.trigger(name))["id"] for name in ("watched", "unwanted"))
-        idle, half = (socket.create_connection(("127.0.0.1", node.port), timeout=10) for _ in range(2))
+        idle, half = (socket.create_connection(("127.0.0.1", node.port), timeout=DEADLINE_S) for _ in range(2))
         self.addCleanup(idle.close)
         self.addCleanup(half.close)
         half.sendall(f"POST {JOBS}/watched/trigger HTTP/1.1\r\n".encode())
@@ -392,77 +360,75 @@ class StopTest(TestCase):
 
         self.assertIsNone(node.process.poll())
         gate.touch()
-        begun = time.monotonic()
         self.assertEqual(node.wait_exit(), 0, node.log())  # with two open connections
-        self.assertLess(time.monotonic() - begun, 3)
         self.assertRaises(ConnectionRefusedError, socket.create_connection, ("127.0.0.1", node.port), 5)
         node.start()
         self.assertEqual(node.execution(watched)["status"], "success")
 
     def test_what_comes_due_as_the_node_stops_starts_afterwards(self):
         """Runs that were assigned to this node but not started: also for a job that must not run twice."""
-        node = node_of(self)
+        node = self.start()
         names = [f"due-{i}" for i in range(50)]
         for name in names:
-            node.create(name=name, schedule="* * * * * *", command="true", concurrency="allow", on_node_loss="fail")
-        for after_ms in range(10):
-            time.sleep(1 - time.time() % 1 + after_ms / 1000)  # while the runs of that second are being assigned
+            node.create(name=name, **HOURLY, on_node_loss="fail")
+        for due in range(1, 11):
+            self.step_to(due - 0.03 / HOUR_S)
+            # The signal comes 0 to 9 ms after the due time, while the runs are being assigned. Any other time must work, too.
+            time.sleep(max(0, MIDNIGHT + due * HOUR_S + (due - 1) / 1000 - self.clock.now()))
             self.assertEqual(node.stop(), 0, node.log())
             node.start()
-        for name in names:
-            node.end_schedule(name)
-        wait_for(lambda: all(r["status"] in ENDED for r in node.executions()), "all runs to end")
+            since = rfc3339(MIDNIGHT + due * HOUR_S)
+            wait_for(lambda: sum(r["status"] in ENDED for r in node.executions(since=since)) >= len(names), "all runs to end")
         runs = node.executions()
         self.assertEqual([r for r in runs if r["status"] != "success" or len(r["attempts"]) != 1], [])
         for name in names:
-            slots = sorted(instant(r["scheduled_time"]) for r in runs if r["job_name"] == name)
-            self.assertEqual(slots, [slots[0] + i for i in range(len(slots))])
+            self.assertEqual(hours(r for r in runs if r["job_name"] == name), list(range(1, 11)))
 
-    def test_an_idle_node_stops_at_once(self):
+    def test_an_idle_node_waits_for_no_timeout(self):
         for number in (signal.SIGTERM, signal.SIGINT):
-            node = node_of(self)
+            node = node_of(self, PATIENT)
             held = socket.create_connection(("127.0.0.1", node.port))
             self.addCleanup(held.close)
-            begun = time.monotonic()
             node.process.send_signal(number)
             self.assertEqual(node.wait_exit(), 0)
-            self.assertLess(time.monotonic() - begun, 3)
 
-    def test_a_second_signal_leaves_at_once(self):
-        node = node_of(self)
+    def test_a_second_signal_does_not_wait_for_runs(self):
+        node = node_of(self, PATIENT)
         path = node.work / "pids"
         node.create(name="endless", schedule="@manually", command=f"echo $$ >> {path}; [ $CHRONOS_ATTEMPT -gt 1 ] || sleep 300")
         run = running(node, node.trigger("endless"))
         node.terminate()
         wait_for(lambda: "stopping" in node.log(), "the first signal to be taken")
-        begun = time.monotonic()
         node.terminate()
         self.assertEqual(node.wait_exit(), 1)
-        self.assertLess(time.monotonic() - begun, 3)
         node.start()
         done = node.ended(run["id"])
         self.assertEqual((done["status"], len(done["attempts"])), ("success", 2))
 
     def test_runs_that_do_not_end_in_time_are_taken_over_at_the_next_start(self):
-        node = node_of(self, "server: {shutdown_timeout: 1s}\nscheduler: {grace: 500ms}\n")
+        clock = self.enterContext(Clock())
+        node = node_of(self, "server: {shutdown_timeout: 20m}\nscheduler: {grace: 500ms}\n", clock=clock)
         path = node.work / "pids"
         node.create(name="long", schedule="@manually",
                     command=f"trap '' TERM; echo $$ >> {path}; [ $CHRONOS_ATTEMPT -gt 1 ] || sleep 300")
         run = running(node, node.trigger("long"))
         pid = int(wait_for(lambda: path.exists() and path.read_text(), "its process"))
-        begun = time.monotonic()
-        self.assertEqual(node.stop(), 0, node.log())
-        took = time.monotonic() - begun
-        self.assertGreaterEqual(took, 1)
-        self.assertLess(took, 6)
+        signalled = clock.now()
+        node.terminate()
+        wait_for(lambda: "stopping" in node.log(), "the signal to be taken")
+        clock.step(10 * 60)
+        self.assertEqual(node.execution(run["id"])["status"], "running")
+        clock.step(10 * 60)
+        self.assertEqual(node.wait_exit(), 0, node.log())
         self.assertFalse(Path(f"/proc/{pid}").exists(), "a process was left behind")
         node.start()
         done = node.ended(run["id"])
         self.assertEqual((done["status"], len(done["attempts"])), ("success", 2), done)
         self.assertNotEqual(done["attempts"][0]["outcome"], "success")
+        self.assertGreaterEqual(instant(done["attempts"][0]["completed_at"]), signalled + 20 * 60 - 1)
 
     def test_a_restart_keeps_everything(self):
-        node = node_of(self)
+        node = self.start()
         for i in range(20):
             node.create(name=f"job-{i}", schedule="@hourly", command="true", enabled=i % 2 == 0, tags={"i": str(i)})
         for i in range(10):

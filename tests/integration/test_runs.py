@@ -6,14 +6,15 @@ import re
 import signal
 import socket
 import tempfile
-import time
 import unittest
 from email.utils import formatdate
 
+from clock import Clock
 from harness import Node, Receiver, TestCase, instant, rfc3339, wait_for
 
 JOBS = "/api/v1/jobs"
 RUNS = "/api/v1/executions"
+MINUTE_S, HOUR_S = 60, 3600
 
 
 def alive(pid):
@@ -33,10 +34,12 @@ def start(node):
 
 class RunCase(TestCase):
     config = "scheduler: {grace: 1s}\n"
+    is_stepped = False
 
     @classmethod
     def setUpClass(cls):
-        cls.node = Node(cls.config)
+        cls.clock = cls.enterClassContext(Clock(instant("2035-01-01T00:10:00Z"))) if cls.is_stepped else None
+        cls.node = Node(cls.config, clock=cls.clock)
         cls.addClassCleanup(cls.node.close)
         start(cls.node)
 
@@ -55,6 +58,28 @@ class RunCase(TestCase):
     def running(self, run):
         return wait_for(lambda: (r := self.node.execution(run["id"]))["status"] == "running" and r, f"{run['id']} to run")
 
+    def waiting(self, run, attempts=1):
+        """The run, when it waits for its retry after so many attempts."""
+        return wait_for(lambda: (r := self.node.execution(run["id"]))["reason"] == "retry" and len(r["attempts"]) == attempts and r, "the run to wait")
+
+    def step_to(self, moment):
+        self.clock.step(max(0, moment - self.clock.now()))
+
+    def retry(self, run, attempts, least_s, most_s=None):
+        """The run waits so long, counted from a time between the end of its attempt and now. Steps to the end of the wait."""
+        waiting = self.waiting(run, attempts)
+        due = instant(waiting["next_attempt_at"])
+        self.assertGreaterEqual(due, instant(waiting["attempts"][-1]["completed_at"]) + least_s - 0.002)
+        self.assertLessEqual(due, self.clock.now() + (most_s or least_s) + 0.002)
+        self.step_to(due)
+        return due
+
+    def time_out(self, run):
+        """Steps over the timeout of 20 minutes, in two halves."""
+        self.clock.step(10 * MINUTE_S)
+        self.assertEqual(self.node.execution(run["id"])["status"], "running")
+        self.clock.step(10 * MINUTE_S)
+
     def pids(self, path, count):
         """The process ids that a job has written, one per line."""
         def written():
@@ -64,46 +89,47 @@ class RunCase(TestCase):
 
 
 class ScheduleTest(RunCase):
-    def slots(self, name, count):
-        return wait_for(lambda: (r := self.node.executions(name)[::-1]) and len(r) >= count and r, f"{count} runs of {name}")
+    config = "scheduler: {misfire_threshold: 10m}\n"
+    is_stepped = True
+
+    def setUp(self):
+        self.hour = (self.clock.now() // HOUR_S + 1) * HOUR_S
+        self.step_to(self.hour)
+
+    def run_at(self, name, due):
+        """The node's own timer covers the last moment before the due time."""
+        self.step_to(due - 0.1)
+        run = wait_for(lambda: [r for r in self.node.executions(name) if r["scheduled_time"] == rfc3339(due)], f"the run of {rfc3339(due)}")[0]
+        run = self.node.ended(run["id"])
+        self.assertEqual((run["trigger"], run["status"]), ("schedule", "success"))
+        self.assertGreaterEqual(run["started_at"], run["scheduled_time"])
+        return run
 
     def test_cron_fires_at_its_second(self):
-        job = self.job("tick", schedule="* * * * * *")
-        runs = self.slots("tick", 4)
-        slots = [instant(r["scheduled_time"]) for r in runs]
-        self.assertEqual(slots, [slots[0] + i for i in range(len(slots))])
-        self.assertTrue(all(s == int(s) for s in slots))
-        self.assertLessEqual(slots[0] - instant(job["created_at"]), 1)
-        self.assertGreater(slots[0], instant(job["created_at"]))
-        for run in runs[:3]:
-            run = self.node.ended(run["id"])
-            self.assertEqual((run["trigger"], run["status"]), ("schedule", "success"))
-            self.assertGreaterEqual(instant(run["started_at"]), instant(run["scheduled_time"]))
-            self.assertLess(instant(run["started_at"]) - instant(run["scheduled_time"]), 0.5)
+        self.job("tick", schedule="7 30 * * * *", timezone="UTC")
+        for count in range(3):
+            self.run_at("tick", self.hour + count * HOUR_S + 30 * MINUTE_S + 7)
+        self.assertEqual(len(self.node.executions("tick")), 3)
         self.node.delete(f"{JOBS}/tick")
 
     def test_every_is_anchored_at_the_creation(self):
-        job = self.job("every", schedule="@every 1s")
-        runs = self.slots("every", 3)
-        anchor = instant(job["created_at"])
-        for i, run in enumerate(runs):
-            self.assertAlmostEqual(instant(run["scheduled_time"]), anchor + i + 1, places=3)
+        anchor = instant(self.job("every", schedule="@every 1h")["created_at"])
+        self.run_at("every", anchor + HOUR_S)
         # An edit of another field does not move the anchor, and neither does a restart of the node.
+        self.clock.step(10 * MINUTE_S)
         self.node.patch(f"{JOBS}/every", {"description": "edited"})
         self.node.stop()
         self.node.start()
-        count = len(self.node.executions("every"))
-        for run in self.slots("every", count + 2):
-            offset = instant(run["scheduled_time"]) - anchor
-            self.assertAlmostEqual(offset, round(offset), places=3)
+        for count in (2, 3):
+            self.run_at("every", anchor + count * HOUR_S)
+        self.assertEqual(len(self.node.executions("every")), 3)
         self.node.delete(f"{JOBS}/every")
 
     def test_at_fires_once_and_disables_the_job(self):
-        at = rfc3339(int(time.time()) + 2)
+        at = rfc3339(self.hour + HOUR_S)
         self.job("once", schedule=f"@at {at}")
         self.assertEqual(self.node.get(f"{JOBS}/once").json["next_run"], at)
-        run = self.node.ended(self.slots("once", 1)[0]["id"])
-        self.assertEqual((run["status"], run["scheduled_time"]), ("success", at))
+        self.run_at("once", instant(at))
         job = wait_for(lambda: (j := self.node.get(f"{JOBS}/once").json)["enabled"] is False and j, "the job to be disabled")
         self.assertIsNone(job["next_run"])
         # Other fields can still be edited after the time has passed.
@@ -111,9 +137,9 @@ class ScheduleTest(RunCase):
         self.assertEqual(len(self.node.executions("once")), 1)
 
     def test_a_union_fires_once_for_equal_instants(self):
-        at = rfc3339(int(time.time()) + 2)
-        self.job("union", schedule=[f"@at {at}", f"@at {at}", "0 0 1 1 *"])
-        self.node.ended(self.slots("union", 1)[0]["id"])
+        at = rfc3339(self.hour + HOUR_S)
+        self.job("union", schedule=[f"@at {at}", f"@at {at}", "0 0 1 7 *"])
+        self.run_at("union", instant(at))
         marker = self.run_job("union")["id"]
         self.assertEqual([r["trigger"] for r in self.node.executions("union")], ["manual", "schedule"])
         self.assertEqual(self.node.executions("union")[0]["id"], marker)
@@ -121,16 +147,14 @@ class ScheduleTest(RunCase):
 
     def test_many_jobs_of_one_second(self):
         for i in range(200):
-            job = self.job(f"crowd-{i}", schedule="*/15 * * * * *", command="true")
+            job = self.job(f"crowd-{i}", schedule="@hourly", timezone="UTC")
             self.addCleanup(self.node.delete, f"{JOBS}/{job['id']}")
-        at = rfc3339((int(time.time()) // 15 + 1) * 15)  # the same next slot for all of them, however long their creation took
-
-        def runs():
-            found = [r for r in self.node.executions(since=at, status="success") if r["job_name"].startswith("crowd-")]
-            return [r for r in found if r["scheduled_time"] == at]
-        wait_for(lambda: len(runs()) >= 200, "200 runs", 60)
-        self.assertEqual(len({r["job_name"] for r in runs()}), 200)
-        self.assertEqual(len(runs()), 200)
+        at, successes = rfc3339(self.hour + HOUR_S), 'chronos_runs_total{status="success"}'
+        before = self.node.metric(successes)
+        self.step_to(instant(at))
+        wait_for(lambda: self.node.metric(successes) >= before + 200, "200 runs", 60)
+        self.assertEqual(sorted((r["job_name"], r["scheduled_time"], r["status"]) for r in self.node.executions(since=at)),
+                         sorted((f"crowd-{i}", at, "success") for i in range(200)))
 
 
 class ShellTest(RunCase):
@@ -175,8 +199,8 @@ class ShellTest(RunCase):
         self.assertEqual(rest.split(), ["/usr", "0027"])
 
     def test_idempotency_key_of_a_slot(self):
-        job = self.shell("keyed", "echo $CHRONOS_IDEMPOTENCY_KEY", job={"schedule": f"@at {rfc3339(int(time.time()) + 2)}"})
-        run = wait_for(lambda: self.node.executions("keyed"), "the run")[0]
+        job = self.shell("keyed", "echo $CHRONOS_IDEMPOTENCY_KEY", job={"schedule": "@every 1s", "max_runs": 1})
+        run = wait_for(lambda: self.node.executions("keyed"), "the run")[-1]
         run = self.node.ended(run["id"])
         key, slot = run["output"].strip().split(":", 1)
         self.assertEqual(key, job["id"])
@@ -285,11 +309,9 @@ class ShellTest(RunCase):
 
     def test_background_children_do_not_hold_the_run(self):
         path = self.node.work / "background"
-        self.shell("background", f"sleep 60 & echo $! > {path}; echo done")
-        begun = time.monotonic()
+        self.shell("background", f"sleep 600 & echo $! > {path}; echo done")
         run = self.run_job("background")
         self.assertEqual((run["status"], run["output"]), ("success", "done\n"))
-        self.assertLess(time.monotonic() - begun, 10)
         pid = self.pids(path, 1)[0]
         self.assertTrue(alive(pid), "what a job left in the background is left alone")
         os.kill(pid, signal.SIGKILL)
@@ -297,7 +319,7 @@ class ShellTest(RunCase):
     def test_a_guardian_that_is_killed(self):
         """The guardian loses its runs, their processes end, and the core runs them again."""
         path = self.node.work / "guarded"
-        self.shell("guarded", f"echo $PPID >> {path}; [ $CHRONOS_ATTEMPT -gt 1 ] || sleep 60")
+        self.shell("guarded", f"echo $PPID >> {path}; [ $CHRONOS_ATTEMPT -gt 1 ] || sleep 600")
         run = self.node.trigger("guarded")
         guardian = self.pids(path, 1)[0]
         os.kill(guardian, signal.SIGKILL)
@@ -348,8 +370,8 @@ class SyslogTest(TestCase):
         self.assertEqual(self.node.log().count("does not reach syslog"), 1)
 
 
-class EndTest(RunCase):
-    """Timeouts and cancellation end the whole process group, if necessary by force."""
+class TreeCase(RunCase):
+    is_stepped = True
 
     def tree(self, name, trap, **job):
         """A job whose shell, child and grandchild write their ids; all of them execute `trap`."""
@@ -363,30 +385,43 @@ class EndTest(RunCase):
     def gone(self, pids):
         wait_for(lambda: not any(alive(p) for p in pids), "the whole process tree to end")
 
-    def test_timeout_ends_the_tree(self):
-        path = self.tree("slow", "", timeout="1s")
-        run = self.run_job("slow")
-        self.assertEqual(run["status"], "timeout")
-        self.assertGreaterEqual(run["duration_ms"], 1000)
-        self.assertLess(run["duration_ms"], 1900)
-        self.assertEqual([a["outcome"] for a in run["attempts"]], ["timeout"])
-        self.gone(self.pids(path, 3))
 
+class ForceTest(TreeCase):
     def test_timeout_with_term_ignored_kills_after_the_grace(self):
-        path = self.tree("stubborn", "trap '' TERM", timeout="1s")
-        run = self.run_job("stubborn")
+        path = self.tree("stubborn", "trap '' TERM", timeout="20m")
+        run = self.running(self.node.trigger("stubborn"))
+        pids = self.pids(path, 3)
+        self.time_out(run)
+        run = self.node.ended(run["id"])
         self.assertEqual((run["status"], run["exit_code"]), ("timeout", 128 + signal.SIGKILL))
-        self.assertGreaterEqual(run["duration_ms"], 2000)
-        self.assertLess(run["duration_ms"], 4000)
-        self.gone(self.pids(path, 3))
+        self.gone(pids)
+
+
+class EndTest(TreeCase):
+    """Timeouts and cancellation end the whole process group. The grace period outlasts the test, so the first signal must reach each process."""
+    config = "scheduler: {grace: 1h}\n"
+
+    def test_timeout_ends_the_tree(self):
+        path = self.tree("slow", "", timeout="20m")
+        run = self.running(self.node.trigger("slow"))
+        pids = self.pids(path, 3)
+        self.time_out(run)
+        run = self.node.ended(run["id"])
+        self.assertEqual((run["status"], run["exit_code"]), ("timeout", 128 + signal.SIGTERM))
+        self.assertGreater(run["duration_ms"], 19 * MINUTE_S * 1000)
+        self.assertEqual([a["outcome"] for a in run["attempts"]], ["timeout"])
+        self.gone(pids)
 
     def test_timeouts_are_retried(self):
-        path = self.tree("slow-retried", "", timeout="500ms",
-                         retry_policy={"max_attempts": 2, "initial_interval": "100ms", "jitter": 0})
-        run = self.run_job("slow-retried")
+        path = self.tree("slow-retried", "", timeout="20m", retry_policy={"max_attempts": 2, "initial_interval": "100ms", "jitter": 0})
+        run = self.node.trigger("slow-retried")
+        for count in (3, 6):
+            pids = self.pids(path, count)
+            self.time_out(self.running(run))
+        run = self.node.ended(run["id"])
         self.assertEqual([a["outcome"] for a in run["attempts"]], ["timeout", "timeout"])
         self.assertEqual(run["status"], "timeout")
-        self.gone(self.pids(path, 1))  # those that had started after half a second; test_timeout_ends_the_tree waits for all
+        self.gone(pids)
 
     def test_cancel_ends_the_tree(self):
         path = self.tree("cancelled", "")
@@ -400,14 +435,16 @@ class EndTest(RunCase):
         self.problem(self.node.post(f"{RUNS}/{run['id']}/cancel"), 409, "CONFLICT")
 
     def test_cancel_twice_is_one_cancel(self):
-        path = self.tree("cancelled-twice", "trap '' TERM")
+        """The command has its grace period after both requests, and ends by itself."""
+        gate = self.node.work / "twice.gate"
+        self.shell("cancelled-twice", f"trap 'echo asked' TERM; echo ready; until [ -e {gate} ]; do sleep 0.05; done 2>/dev/null; exit 7")
         run = self.node.trigger("cancelled-twice")
-        pids = self.pids(path, 3)
-        self.assertEqual(self.node.post(f"{RUNS}/{run['id']}/cancel").status, 202)
-        self.assertEqual(self.node.post(f"{RUNS}/{run['id']}/cancel").status, 202)
+        for said in (b"ready\n", b"ready\nasked\n"):
+            wait_for(lambda: self.node.get(f"{RUNS}/{run['id']}/output").body == said, said)
+            self.assertEqual(self.node.post(f"{RUNS}/{run['id']}/cancel").status, 202)
+        gate.touch()
         done = self.node.ended(run["id"])
-        self.assertEqual((done["status"], len(done["attempts"])), ("cancelled", 1))
-        self.gone(pids)
+        self.assertEqual((done["status"], len(done["attempts"]), done["exit_code"], done["output"]), ("cancelled", 1, 7, "ready\nasked\n"))
 
     def test_kill_signal(self):
         self.shell("polite", "trap 'echo got INT; exit 0' INT; echo ready; while :; do sleep 0.05; done", kill_signal="INT")
@@ -421,38 +458,42 @@ class EndTest(RunCase):
         self.shell("backing-off", "exit 1",
                    job={"retry_policy": {"max_attempts": 2, "initial_interval": "1h", "max_interval": "1h"}})
         run = self.node.trigger("backing-off")
-        waiting = wait_for(lambda: (r := self.node.execution(run["id"]))["reason"] == "retry" and r, "the run to wait")
+        waiting = self.waiting(run)
         self.assertEqual(waiting["status"], "pending")
-        self.assertGreater(instant(waiting["next_attempt_at"]), time.time() + 3000)
+        self.assertGreater(instant(waiting["next_attempt_at"]), self.clock.now() + 30 * MINUTE_S)
         self.assertEqual(self.node.post(f"{RUNS}/{run['id']}/cancel").status, 202)
         done = self.node.ended(run["id"])
         self.assertEqual((done["status"], done["reason"], len(done["attempts"])), ("cancelled", "user", 1))
 
 
 class RetryTest(RunCase):
+    is_stepped = True
+
     def failing(self, name, times, **policy):
         """Fails `times` times, then succeeds."""
         self.shell(name, f"echo attempt $CHRONOS_ATTEMPT; [ $CHRONOS_ATTEMPT -gt {times} ]", job={"retry_policy": policy})
 
     def test_back_off(self):
-        self.failing("backoff", 3, max_attempts=5, initial_interval="200ms", multiplier=2, max_interval="500ms", jitter=0)
-        run = self.run_job("backoff")
+        self.failing("backoff", 3, max_attempts=5, initial_interval="20m", multiplier=2, max_interval="50m", jitter=0)
+        run = self.node.trigger("backoff")
+        dues = [self.retry(run, attempt, minutes * MINUTE_S) for attempt, minutes in enumerate((20, 40, 50), 1)]
+        run = self.node.ended(run["id"])
         self.assertEqual((run["status"], run["output"]), ("success", "attempt 4\n"))
         attempts = run["attempts"]
         self.assertEqual([(a["attempt"], a["outcome"], a["exit_code"]) for a in attempts],
                          [(1, "failed", 1), (2, "failed", 1), (3, "failed", 1), (4, "success", 0)])
-        waits = [instant(b["started_at"]) - instant(a["completed_at"]) for a, b in zip(attempts, attempts[1:])]
-        for wait, least in zip(waits, (0.2, 0.4, 0.5)):
-            self.assertGreaterEqual(wait, least - 0.002)
-            self.assertLess(wait, least + 0.4)
+        for attempt, due in zip(attempts[1:], dues):
+            self.assertGreaterEqual(instant(attempt["started_at"]), due - 0.002)
         self.assertEqual(instant(run["started_at"]), instant(attempts[0]["started_at"]))
 
     def test_output_of_each_attempt(self):
         """Users want to know why the first attempt failed: while the run waits, after its end, and after a restart."""
-        self.failing("talkative", 2, max_attempts=3, initial_interval="500ms", multiplier=1, jitter=0)
-        run = self.node.trigger("talkative")["id"]
-        wait_for(lambda: self.node.execution(run)["reason"] == "retry", "the run to wait")
+        self.failing("talkative", 2, max_attempts=3, initial_interval="20m", max_interval="20m", jitter=0)
+        waiting = self.waiting(self.node.trigger("talkative"))
+        run = waiting["id"]
         self.assertEqual(self.node.get(f"{RUNS}/{run}/output?attempt=1").body, b"attempt 1\n")
+        for attempt in (1, 2):
+            self.retry(waiting, attempt, 20 * MINUTE_S)
         self.assertEqual(self.node.ended(run)["output"], "attempt 3\n")
         for restart in (False, True):
             if restart:
@@ -475,14 +516,14 @@ class RetryTest(RunCase):
         self.assertEqual(len(self.run_job("choosy")["attempts"]), 1)
 
     def survives(self, name, go_down):
-        """A long wait keeps its time. A short one may pass during the restart, and leads to the next attempt."""
+        """A long wait keeps its time. A short one passes during the restart, and leads to the next attempt."""
         def waiting_run(interval):
             self.failing(f"{name}-{interval}", 1, max_attempts=2, initial_interval=interval, max_interval=interval, jitter=0)
-            run = self.node.trigger(f"{name}-{interval}")
-            return wait_for(lambda: (r := self.node.execution(run["id"]))["reason"] == "retry" and r, "the run to wait")
+            return self.waiting(self.node.trigger(f"{name}-{interval}"))
 
-        long, short = waiting_run("1h"), waiting_run("3s")
+        long, short = waiting_run("24h"), waiting_run("20m")
         go_down()
+        self.step_to(instant(short["next_attempt_at"]))
         self.node.start()
         self.assertEqual(self.node.execution(long["id"])["next_attempt_at"], long["next_attempt_at"])
         done = self.node.ended(short["id"])
@@ -497,12 +538,12 @@ class RetryTest(RunCase):
 
     def test_a_run_of_an_old_version_keeps_its_config(self):
         self.shell("versions", "echo old $CHRONOS_ATTEMPT; [ $CHRONOS_ATTEMPT -gt 1 ]",
-                   job={"retry_policy": {"max_attempts": 2, "initial_interval": "1s", "jitter": 0}})
-        run = self.node.trigger("versions")
-        wait_for(lambda: self.node.execution(run["id"])["reason"] == "retry", "the run to wait")
+                   job={"retry_policy": {"max_attempts": 2, "initial_interval": "20m", "max_interval": "20m", "jitter": 0}})
+        run = self.waiting(self.node.trigger("versions"))
         self.assertEqual(self.node.patch(f"{JOBS}/versions", {"config": {"command": "echo new"}}).json["version"], 2)
         self.node.kill9()
         self.node.start()
+        self.retry(run, 1, 20 * MINUTE_S)
         done = self.node.ended(run["id"])
         self.assertEqual((done["output"], done["job_version"], done["status"]), ("old 2\n", 1, "success"))
         new = self.run_job("versions")
@@ -510,6 +551,9 @@ class RetryTest(RunCase):
 
 
 class WebhookTest(RunCase):
+    config = "scheduler: {grace: 1h}\n"  # a request that is cancelled must end without it
+    is_stepped = True
+
     def hook(self, name, receiver, job=None, **config):
         config = {"url": receiver.url + f"/{name}?q=1", **config}
         return self.job(name, webhook=config,
@@ -562,17 +606,14 @@ class WebhookTest(RunCase):
             self.assertEqual(len({r[2]["Idempotency-Key"] for r in receiver.received}), 1)
 
     def test_retry_after(self):
-        for i, (status, after) in enumerate(((429, "2"), (503, None))):
-            date = formatdate(time.time() + 3, usegmt=True)
-            with Receiver(lambda path, nth: (status, {"Retry-After": after or date}, b"")
-                          if nth == 1 else (200, {}, b"")) as receiver:
-                self.hook(f"after-{i}", receiver)
-                run = self.run_job(f"after-{i}")
-                first, second = run["attempts"]
-                self.assertEqual(run["status"], "success")
-                wait = instant(second["started_at"]) - instant(first["completed_at"])
-                self.assertGreaterEqual(wait, 1.9)
-                self.assertLess(wait, 4)
+        date = formatdate(self.clock.now() + 40 * MINUTE_S, usegmt=True)
+        for status, after, least_s, most_s in ((503, date, 30 * MINUTE_S, 40 * MINUTE_S), (429, "1200", 1200, 1200)):
+            with Receiver(lambda path, nth: (status, {"Retry-After": after}, b"") if nth == 1 else (200, {}, b"")) as receiver:
+                self.hook(f"after-{status}", receiver)
+                run = self.node.trigger(f"after-{status}")
+                self.retry(run, 1, least_s, most_s)
+                run = self.node.ended(run["id"])
+                self.assertEqual((run["status"], len(run["attempts"])), ("success", 2))
 
     def test_no_connection_is_retried(self):
         with Receiver() as receiver:
@@ -604,15 +645,14 @@ class WebhookTest(RunCase):
             self.assertEqual(receiver.received[0][2]["Authorization"], "Basic dTpw")
 
     def test_a_receiver_that_does_not_answer(self):
-        import socket
         with socket.create_server(("127.0.0.1", 0)) as silent:
-            self.job("silent", webhook={"url": f"http://127.0.0.1:{silent.getsockname()[1]}/", "timeout": "1s"})
+            self.job("silent", webhook={"url": f"http://127.0.0.1:{silent.getsockname()[1]}/", "timeout": "200ms"})
             run = self.run_job("silent")
             self.assertEqual(run["status"], "timeout")
-            self.job("silent-job", webhook={"url": f"http://127.0.0.1:{silent.getsockname()[1]}/"}, timeout="500ms")
-            run = self.run_job("silent-job")
-            self.assertEqual(run["status"], "timeout")
-            self.assertLess(run["duration_ms"], 1500)
+            self.job("silent-job", webhook={"url": f"http://127.0.0.1:{silent.getsockname()[1]}/"}, timeout="20m")
+            run = self.running(self.node.trigger("silent-job"))
+            self.time_out(run)
+            self.assertEqual(self.node.ended(run["id"])["status"], "timeout")
             self.job("silent-cancel", webhook={"url": f"http://127.0.0.1:{silent.getsockname()[1]}/"})
             run = self.node.trigger("silent-cancel")
             self.running(run)
@@ -621,6 +661,9 @@ class WebhookTest(RunCase):
 
 
 class OverlapTest(RunCase):
+    config = "scheduler: {grace: 1h, misfire_threshold: 10m}\n"
+    is_stepped = True
+
     def gate(self, name):
         """A file: jobs wait until it exists."""
         path = self.node.work / f"{name}.gate"
@@ -631,14 +674,18 @@ class OverlapTest(RunCase):
 
     def test_forbid(self):
         path, command = self.gate("forbid")
-        self.shell("forbid", command, job={"schedule": "* * * * * *"})
-        runs = self.seen("forbid", lambda r: len(r) >= 3, "three slots")
+        job = self.shell("forbid", command, job={"schedule": "@every 1h", "timeout": "24h"})
+
+        def slot(count):
+            self.step_to(instant(job["created_at"]) + count * HOUR_S)
+            return self.seen("forbid", lambda r: len(r) == count, f"slot {count}")[-1]
+        first = self.running(slot(1))
+        for count in (2, 3):
+            run = slot(count)
+            self.assertEqual((run["status"], run["reason"], run["attempts"]), ("skipped", "overlap", []))
         path.touch()
-        self.assertEqual([r["status"] for r in runs[1:3]], ["skipped", "skipped"])
-        self.assertEqual({r["reason"] for r in runs[1:3]}, {"overlap"})
-        self.assertEqual([a for r in runs[1:3] for a in r["attempts"]], [])
-        self.assertEqual(self.node.ended(runs[0]["id"])["status"], "success")
-        self.seen("forbid", lambda r: any(x["status"] == "success" for x in r[3:]), "a run after the long one")
+        self.assertEqual(self.node.ended(first["id"])["status"], "success")
+        self.assertEqual(self.node.ended(slot(4)["id"])["status"], "success")
         self.node.delete(f"{JOBS}/forbid")
 
     def test_allow_and_max_concurrent(self):
@@ -670,12 +717,14 @@ class OverlapTest(RunCase):
         self.assertFalse(alive(second_pid))
 
     def test_replace_keeps_only_the_newest_that_waits(self):
-        self.shell("replace-many", "trap '' TERM; echo up; while :; do sleep 0.05; done", job={"concurrency": "replace"})
+        path, command = self.gate("replace-many")
+        self.shell("replace-many", f"[ ! -e {path} ] || exec sleep 600; trap '' TERM; echo up; {command}", job={"concurrency": "replace"})
         first = self.node.trigger("replace-many")
         wait_for(lambda: self.node.get(f"{RUNS}/{first['id']}/output").body == b"up\n", "the first run")
         second, third = self.node.trigger("replace-many"), self.node.trigger("replace-many")
         done = self.node.ended(second["id"])
         self.assertEqual((done["status"], done["reason"]), ("skipped", "superseded"))
+        path.touch()
         self.assertEqual(self.node.ended(first["id"])["reason"], "replaced")
         self.running(third)
         self.node.post(f"{RUNS}/{third['id']}/cancel")
@@ -712,7 +761,7 @@ class OverlapTest(RunCase):
         self.assertNotEqual(other["id"], again["id"])
 
     def test_delete_with_cancel(self):
-        self.shell("deleted-hard", "sleep 60")
+        self.shell("deleted-hard", "exec sleep 600")
         run = self.running(self.node.trigger("deleted-hard"))
         self.assertEqual(self.node.delete(f"{JOBS}/deleted-hard?cancel=true").status, 204)
         done = self.node.ended(run["id"])
@@ -750,7 +799,7 @@ class CapacityTest(RunCase):
         self.assertLessEqual(most, 2)
 
     def test_one_slow_job_does_not_hold_another(self):
-        self.shell("hog", "sleep 60")
+        self.shell("hog", "sleep 600")
         hog = self.running(self.node.trigger("hog"))
         self.shell("quick", "echo quick")
         self.assertEqual(self.run_job("quick")["status"], "success")
