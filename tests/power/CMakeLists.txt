@@ -50,9 +50,8 @@ endforeach()
 target_include_directories(chronos-power BEFORE PRIVATE ${small})
 
 foreach(backend lmdb sqlite)
-  add_test(NAME power.kept.${backend} COMMAND chronos-power ${backend} 1-100)
-  add_test(NAME power.explore.${backend} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/explore.sh $<TARGET_FILE:chronos-power> ${backend})
-  set_tests_properties(power.kept.${backend} power.explore.${backend} PROPERTIES TIMEOUT 600 PROCESSORS ${CHRONOS_COMPUTES})
+  add_test(NAME power.seeds.${backend} COMMAND chronos-power ${backend} 1-100)
+  set_tests_properties(power.seeds.${backend} PROPERTIES TIMEOUT 600 PROCESSORS ${CHRONOS_COMPUTES})
 endforeach()
 # Planted bugs: a file or directory is never synced.
 foreach(lost lmdb:/log/ sqlite:/log/ lmdb:/node)
@@ -63,9 +62,11 @@ foreach(lost lmdb:/log/ sqlite:/log/ lmdb:/node)
   add_test(NAME power.finds.${backend}.${name} COMMAND chronos-power ${backend} 1-200 -f -l ${part})
   set_tests_properties(power.finds.${backend}.${name} PROPERTIES TIMEOUT 600)
 endforeach()
+
+# Seeds that once failed.
 # A second power cut during the first start, while the node makes its state anew.
-add_test(NAME power.first_start COMMAND chronos-power sqlite 827711818986)
+add_test(NAME power.kept.first_start COMMAND chronos-power sqlite 827711818986)
 # A power cut just after a file of the log is used again, following an upgrade.
-add_test(NAME power.reused_file COMMAND chronos-power lmdb 268906626270)
+add_test(NAME power.kept.reused_file COMMAND chronos-power lmdb 268906626270)
 # The first start is killed before it syncs the log, and the power fails during the second.
-add_test(NAME power.killed_first_start COMMAND chronos-power sqlite 987779337891)
+add_test(NAME power.kept.killed_first_start COMMAND chronos-power sqlite 987779337891)

@@ -18,7 +18,12 @@ add_executable(chronos-sim-raft EXCLUDE_FROM_ALL $<TARGET_OBJECTS:sim_world> sta
 target_link_libraries(chronos-sim-raft PRIVATE chronos_flags chronos_raft)
 
 add_test(NAME sim.kept COMMAND chronos-sim --kept ${CMAKE_CURRENT_SOURCE_DIR}/kept_seeds.txt)
-add_test(NAME sim.explore COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/explore.sh $<TARGET_FILE:chronos-sim>)
+if(CHRONOS_SANITIZE) # a seed takes several times as long
+  add_test(NAME sim.seeds COMMAND chronos-sim --start 2000000 --seeds 40)
+  add_test(NAME sim.hosts COMMAND chronos-sim --start 2000000002000 --seeds 1 --full)
+else()
+  add_test(NAME sim.seeds COMMAND chronos-sim --start 1000000 --seeds 150)
+  add_test(NAME sim.hosts COMMAND chronos-sim --start 2000000001000 --seeds 6 --full)
+endif()
 add_test(NAME sim.mutants_apply COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants.sh --check)
-set_tests_properties(sim.kept sim.explore PROPERTIES TIMEOUT 3600 PROCESSORS ${CHRONOS_COMPUTES})
-set_tests_properties(sim.explore PROPERTIES COST 1000) # the longest test starts first
+set_tests_properties(sim.kept sim.seeds sim.hosts PROPERTIES TIMEOUT 3600 PROCESSORS ${CHRONOS_COMPUTES})
