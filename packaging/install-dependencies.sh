@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs what Chronos needs, with apt or dnf: `sh packaging/install-dependencies.sh [build|package|test|package-test|ansible-test|long|bench]`.
+# Installs what Chronos needs, with apt or dnf: `sh packaging/install-dependencies.sh [build|package|test|package-test|ansible-test|long|coverage|bench]`.
 #
 #   build (default)  to build and run Chronos
 #   package          to build its packages
@@ -7,6 +7,7 @@
 #   package-test     to test the packages
 #   ansible-test     to test the Ansible role, in addition
 #   long             to run `tests/run.sh long`, in addition
+#   coverage         to run `tests/run.sh coverage`, in addition
 #   bench            to run the benchmarks
 #
 # dependencies.txt lists the packages. $LLHTTP_SOURCES: an unpacked release of llhttp, for a distribution that has no package of it.
@@ -131,10 +132,10 @@ build) groups="compile run" ;;
 package) groups="compile package" ;;
 test) groups="compile run test" ;;
 package-test) groups="compile run package package-test" ;;
-ansible-test | long) groups=$what ;;
+ansible-test | long | coverage) groups=$what ;;
 bench) groups="compile run bench" ;;
 *)
-    echo "usage: $0 [build|package|test|package-test|ansible-test|long|bench]" >&2
+    echo "usage: $0 [build|package|test|package-test|ansible-test|long|coverage|bench]" >&2
     exit 2
     ;;
 esac

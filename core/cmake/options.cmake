@@ -1,6 +1,7 @@
 # Compiler options for everything: C11, warnings, hidden symbols, hardening.
 option(CHRONOS_TESTS "Build the tests" ON)
 option(CHRONOS_FUZZ "Build the libFuzzer targets (clang)" OFF)
+option(CHRONOS_COVERAGE "Count the branches that programs take, for tests/coverage/run.sh (clang)" OFF)
 set(CHRONOS_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=: address,undefined or thread")
 set(CHRONOS_WERROR AUTO CACHE STRING "Warnings as errors: ON, OFF, or AUTO: if the tests are built")
 
@@ -77,6 +78,15 @@ endif()
 if(CHRONOS_FUZZ)
   target_compile_options(chronos_flags INTERFACE -fsanitize-coverage=inline-8bit-counters,pc-table)
   target_link_options(chronos_flags INTERFACE -fsanitize-coverage=inline-8bit-counters,pc-table)
+endif()
+# Tests kill most processes and clean their environment. So the path is compiled in, and the counters are in a mapped file (%c), which all
+# processes of one program share (%m). The updates are atomic, because a lost one makes llvm-cov compute a count for a branch that never ran.
+if(CHRONOS_COVERAGE)
+  target_compile_options(chronos_flags INTERFACE -fprofile-instr-generate=${PROJECT_BINARY_DIR}/profiles/%m%c.profraw -fcoverage-mapping
+    -fprofile-update=atomic "SHELL:-mllvm -runtime-counter-relocation")
+  # Otherwise static functions of the same name share their counters if their files have the same name, such as two check.c.
+  target_compile_options(chronos_flags INTERFACE -funique-internal-linkage-names)
+  target_link_options(chronos_flags INTERFACE -fprofile-instr-generate)
 endif()
 # The release build keeps its assertions.
 string(REPLACE "-DNDEBUG" "" CMAKE_C_FLAGS_RELEASE "${CMAKE_C_FLAGS_RELEASE}")
