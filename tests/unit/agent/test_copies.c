@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "../seeds.h"
 #include "machine.h"
 
 #define EACH_MINUTE "* * * * *"
@@ -722,11 +723,8 @@ static void run_seed(uint64_t seed)
 
 static void test_each_due_time_starts_once_or_has_a_reason(void **state)
 {
-    const char *given = getenv("CHRONOS_TEST_SEEDS");
-    const uint64_t seeds = given != NULL ? strtoull(given, NULL, 10) : 12;
-    for (uint64_t seed = 1; seed <= seeds; seed++) {
-        print_message("%llu ", (unsigned long long)seed);
-        run_seed(seed);
+    for (struct seeds seeds = seeds_of(12); seeds_next(&seeds);) {
+        run_seed(seeds.current);
         assert_true(machine_tear_down(state) == 0 && machine_set_up(state) == 0);
     }
 }

@@ -1,6 +1,5 @@
 /* Random clusters run every scenario command in random order. Raft's guarantees are checked after each step. At the
- * end all faults are healed; then a leader must exist and all nodes follow it. Usage: test_raft_random [FIRST_SEED
- * [SEEDS]] */
+ * end all faults are healed; then a leader must exist and all nodes follow it. */
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/id.h"
+#include "../seeds.h"
 
 #include "world.h"
 
@@ -390,12 +390,10 @@ static void run_seed(uint64_t seed)
     world_free(r.w);
 }
 
-int main(int argc, char **argv)
+int main(void)
 {
-    uint64_t first = argc > 1 ? strtoull(argv[1], NULL, 10) : 1, count = argc > 2 ? strtoull(argv[2], NULL, 10) : 300;
     signal(SIGABRT, on_abort);
-    for (uint64_t seed = first; seed < first + count; seed++)
-        run_seed(seed);
-    printf("%llu seeds from %llu\n", (unsigned long long)count, (unsigned long long)first);
+    for (struct seeds seeds = seeds_of(300); seeds_next(&seeds);)
+        run_seed(seeds.current);
     return 0;
 }

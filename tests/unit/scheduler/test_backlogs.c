@@ -1,16 +1,11 @@
 /* Backlogs: the cluster or a host was away for days, and then the results come in any order.
- * CHRONOS_TEST_FULL and CHRONOS_TEST_SEEDS make the cases larger. */
+ * CHRONOS_TEST_FULL makes the cases larger. */
 #include <stdlib.h>
 
 #include "report_cases.h"
+#include "../seeds.h"
 
 enum { WEEK = 7 * 24 };
-
-static uint32_t size_of(const char *variable, uint32_t usual)
-{
-    const char *text = getenv(variable);
-    return text != NULL ? (uint32_t)strtoul(text, NULL, 10) : usual;
-}
 
 struct agent {
     char outcomes[WEEK + 1];
@@ -212,11 +207,8 @@ static void check_outage(uint64_t seed)
 static void any_backlog_gives_the_true_history_and_one_message(void **state)
 {
     (void)state;
-    for (uint32_t seed = 1; seed <= size_of("CHRONOS_TEST_SEEDS", 24); seed++) {
-        if (getenv("CHRONOS_TEST_SEEDS") != NULL)
-            print_message("seed %u\n", seed);
-        check_outage(seed);
-    }
+    for (struct seeds seeds = seeds_of(24); seeds_next(&seeds);)
+        check_outage(seeds.current);
 }
 
 /* --- the ledger alone --- */

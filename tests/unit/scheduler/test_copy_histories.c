@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "copy_cases.h"
+#include "../seeds.h"
 #include "state/results/report.h"
 
 enum { HOSTS = 3, JOBS = 2, MINUTES = 30, MINUTES_MAX = MINUTES + 20, JOB_FOR_ALL = 0, JOB_FOR_ONE = 1 };
@@ -179,7 +180,6 @@ static void check_runs(const struct history *h)
 static void play(uint64_t seed, const char *twin)
 {
     struct history h = {.w = world_new("lmdb", twin, HOSTS), .has_outages = seed % 3 == 0};
-    print_message("seed %llu\n", (unsigned long long)seed);
     random_seed(&h.w->random, seed);
     world_add_hosts(h.w, HOSTS);
     h.w->lost_percent = 3;
@@ -201,14 +201,11 @@ static void play(uint64_t seed, const char *twin)
     world_free(h.w);
 }
 
-/* CHRONOS_TEST_SEEDS sets their number, and CHRONOS_TEST_SEED the first. */
 static void each_due_time_has_one_decider(void **state)
 {
-    const int seeds = getenv("CHRONOS_TEST_SEEDS") != NULL ? atoi(getenv("CHRONOS_TEST_SEEDS")) : 6;
-    const int first = getenv("CHRONOS_TEST_SEED") != NULL ? atoi(getenv("CHRONOS_TEST_SEED")) : 1;
     (void)state;
-    for (int seed = first; seed < first + seeds; seed++)
-        play((uint64_t)seed, seed == 1 ? "sqlite" : NULL);
+    for (struct seeds seeds = seeds_of(6); seeds_next(&seeds);)
+        play(seeds.current, seeds.current == 1 ? "sqlite" : NULL);
 }
 
 int main(void)

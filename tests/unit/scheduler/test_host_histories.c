@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "host_cases.h"
+#include "../seeds.h"
 
 static uint32_t below(struct world *w, uint32_t bound)
 {
@@ -90,7 +91,6 @@ static void check_round(struct world *w, const struct round *round)
 static void play(uint64_t seed, const char *twin)
 {
     struct world *w = world_new("lmdb", twin, 8);
-    print_message("seed %llu\n", (unsigned long long)seed);
     random_seed(&w->random, seed);
     world_add_hosts(w, 8);
     w->lost_percent = 5;
@@ -115,14 +115,11 @@ static void play(uint64_t seed, const char *twin)
     world_free(w);
 }
 
-/* CHRONOS_TEST_SEEDS sets their number, and CHRONOS_TEST_SEED the first. */
 static void random_histories(void **state)
 {
-    const int seeds = getenv("CHRONOS_TEST_SEEDS") != NULL ? atoi(getenv("CHRONOS_TEST_SEEDS")) : 6;
-    const int first = getenv("CHRONOS_TEST_SEED") != NULL ? atoi(getenv("CHRONOS_TEST_SEED")) : 1;
     (void)state;
-    for (int seed = first; seed < first + seeds; seed++)
-        play((uint64_t)seed, seed == 1 ? "sqlite" : NULL);
+    for (struct seeds seeds = seeds_of(6); seeds_next(&seeds);)
+        play(seeds.current, seeds.current == 1 ? "sqlite" : NULL);
 }
 
 int main(void)

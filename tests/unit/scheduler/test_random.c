@@ -1,21 +1,14 @@
 /* Random simulations: jobs with all policies and rules, edits, outages, clock changes, slow and refused commits, new
  * leaders, and restarting nodes. The model checks each change. At the end, without faults, every run must end, each end
- * of a parent has started its dependent once, and a notifier has told each failure once.
- * CHRONOS_TEST_SEED repeats one seed; CHRONOS_TEST_SEEDS and CHRONOS_TEST_SECONDS set the number and length. */
+ * of a parent has started its dependent once, and a notifier has told each failure once. */
 #include "sim.h"
+#include "../seeds.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 enum { JOBS_WANTED = 8, STEPS = 60 };
-
-static uint64_t number(const char *name, uint64_t otherwise)
-{
-    const char *text = getenv(name);
-    return text != NULL ? strtoull(text, NULL, 10) : otherwise;
-}
 
 static uint64_t below(struct sim *sim, uint64_t bound)
 {
@@ -325,7 +318,6 @@ static void heal(struct sim *sim)
 static void run_seed(uint64_t seed)
 {
     struct sim *sim = sim_new(seed);
-    (void)fprintf(stderr, "seed %llu\r", (unsigned long long)seed);
     sim->random_runs = true;
     sim->level_2 = seed % 2 == 0;
     sim->config.executions_per_job = seed % 4 == 0 ? 100000 : 5 + (uint32_t)below(sim, 40);
@@ -341,23 +333,11 @@ static void run_seed(uint64_t seed)
     sim_free(sim);
 }
 
-static double seconds(void)
-{
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
-}
-
 static void test_random_worlds(void **state)
 {
     (void)state;
-    uint64_t first = number("CHRONOS_TEST_SEED", 1), count = number("CHRONOS_TEST_SEEDS", 200), done = 0;
-    double until = seconds() + (double)number("CHRONOS_TEST_SECONDS", 8);
-    if (getenv("CHRONOS_TEST_SEED") != NULL)
-        count = number("CHRONOS_TEST_SEEDS", 1);
-    for (; done < count && (done == 0 || seconds() < until); done++)
-        run_seed(first + done);
-    print_message("%llu seeds from %llu\n", (unsigned long long)done, (unsigned long long)first);
+    for (struct seeds seeds = seeds_of(48); seeds_next(&seeds);)
+        run_seed(seeds.current);
 }
 
 int main(void)

@@ -1,17 +1,16 @@
 /* Random histories: the invariants hold after every step, and the resulting state is the same for any division into
- * batches and any backend. CHRONOS_TEST_SEED repeats a history; CHRONOS_TEST_STEPS sets its length. */
+ * batches and any backend. CHRONOS_TEST_STEPS sets the length of a history. */
 #include "fixture.h"
+#include "../seeds.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "state/offers.h"
-#include <time.h>
 #include <unistd.h>
 
 #include "state/approval.h"
 #include "state/check.h"
+#include "state/offers.h"
 #include "state/rows/members.h"
 #include "state/snapshot/snapshot.h"
 
@@ -676,11 +675,9 @@ static void world_run(uint64_t seed, uint32_t steps, const char *backend)
 static void histories(void **state)
 {
     (void)state;
-    uint64_t seed = number_from("CHRONOS_TEST_SEED", (uint64_t)time(NULL));
     uint32_t steps = (uint32_t)number_from("CHRONOS_TEST_STEPS", 1500);
-    print_message("CHRONOS_TEST_SEED=%llu CHRONOS_TEST_STEPS=%u\n", (unsigned long long)seed, (unsigned)steps);
-    world_run(seed, steps, "lmdb");
-    world_run(seed + 1, steps, "sqlite");
+    for (struct seeds seeds = seeds_of(2); seeds_next(&seeds);)
+        world_run(seeds.current, steps, seeds.current % 2 == 1 ? "lmdb" : "sqlite");
 }
 
 int main(void)

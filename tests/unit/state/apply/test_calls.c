@@ -6,6 +6,7 @@
 #include <chronos/executor.h>
 
 #include "../fixture.h"
+#include "../../seeds.h"
 #include "state/calls/rows_internal.h"
 #include "state/check.h"
 
@@ -417,13 +418,12 @@ static void tell_problem(void *arg, const char *problem)
 }
 
 /* Counts, limits and health hold at each step, and in the end every waiting call runs and leaves no row. */
-static void random_histories_keep_the_rules(void **state)
+static void play(void **state, uint64_t seed)
 {
-    const char *given = getenv("CHRONOS_TEST_SEED");
     struct state_contents contents;
     struct random r;
     struct world w;
-    random_seed(&r, given != NULL ? strtoull(given, NULL, 10) : 1);
+    random_seed(&r, seed);
     begin(&w, state,
           (struct job_rules){.calls_group_max_concurrent = 2, .calls_group_rate = 20, .calls_group_period_ms = 1000},
           4);
@@ -452,6 +452,14 @@ static void random_histories_keep_the_rules(void **state)
             end(&w, list(&w, CALL_RUNNING)->items[0].execution, RUN_SUCCESS);
     }
     assert_int_equal(count_rows(w.f, STATE_CALLS), 0);
+}
+
+static void random_histories_keep_the_rules(void **state)
+{
+    for (struct seeds seeds = seeds_of(1); seeds_next(&seeds);) {
+        play(state, seeds.current);
+        assert_true(fixture_teardown(state) == 0 && fixture_setup(state) == 0);
+    }
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)

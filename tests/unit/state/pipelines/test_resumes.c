@@ -1,18 +1,11 @@
-/* Resume on random graphs, and on a wide one. CHRONOS_TEST_SEED repeats a run; CHRONOS_TEST_STEPS sets the number of
- * graphs, and CHRONOS_TEST_WIDTH the steps of the wide one. */
+/* Resume on random graphs, and on a wide one. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "pipeline.h"
+#include "../../seeds.h"
 
 enum { JOBS = 9 };
-
-static uint64_t number_from(const char *name, uint64_t otherwise)
-{
-    const char *text = getenv(name);
-    return text != NULL ? strtoull(text, NULL, 10) : otherwise;
-}
 
 static bool one_in(struct pipeline *p, uint64_t count)
 {
@@ -43,10 +36,8 @@ static struct pipeline *random_pipeline(uint64_t seed, bool has_conditions)
 
 static void for_seeds(void (*test)(uint64_t seed))
 {
-    const uint64_t first = number_from("CHRONOS_TEST_SEED", (uint64_t)time(NULL));
-    print_message("CHRONOS_TEST_SEED=%llu\n", (unsigned long long)first);
-    for (uint64_t i = 0; i < number_from("CHRONOS_TEST_STEPS", 12); i++)
-        test(first + i);
+    for (struct seeds seeds = seeds_of(12); seeds_next(&seeds);)
+        test(seeds.current);
 }
 
 static void choose_failures(struct pipeline *p, uint64_t rate)
@@ -282,7 +273,8 @@ static void add_wide_part(struct pipeline *p, int64_t width)
 
 void a_wide_round_takes_several_entries(void **state)
 {
-    const int64_t width = (int64_t)number_from("CHRONOS_TEST_WIDTH", FOLLOW_LINKS_MAX + 20);
+    const char *given = getenv("CHRONOS_TEST_WIDTH");
+    const int64_t width = given != NULL ? atoi(given) : FOLLOW_LINKS_MAX + 20;
     struct pipeline *p = pipeline_new("lmdb", 1);
     (void)state;
     p->f->unchecked = true;
