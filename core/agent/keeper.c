@@ -88,7 +88,7 @@ static int64_t work(struct keeper *keeper)
 /* False: stop. */
 static bool wait_and_handle(struct keeper *keeper, int64_t until_ms)
 {
-    static struct pollfd fds[AT_HELD + JOURNAL_RECORDS + COPIES_RUNNING_MAX];
+    struct pollfd fds[AT_HELD + JOURNAL_RECORDS + COPIES_RUNNING_MAX];
     fds[AT_SIGNALS] = (struct pollfd){.fd = keeper->signals, .events = POLLIN};
     fds[AT_INVENTORY] = inventory_pollfd(&keeper->inventory);
     fds[AT_LINK] = uplink_pollfd(&keeper->connection.uplink);

@@ -12,6 +12,7 @@ DONE, REFUSED, USAGE, UNREACHABLE, RUN_FAILED, NOT_FOUND, DIFFERENT = range(7)
 
 class CtlCase(TestCase):
     environment = {}
+    program = CTL
 
     @classmethod
     def setUpClass(cls):
@@ -30,7 +31,7 @@ class CtlCase(TestCase):
         """Returns standard output and standard error; checks the exit code."""
         full = {"PATH": os.environ["PATH"], "CHRONOSCTL_SERVER": server or self.server, **(environment or {}),
                 **{k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")}}
-        done = subprocess.run([str(CTL), *words], input=stdin.encode(), capture_output=True, env=full, timeout=DEADLINE_S)
+        done = subprocess.run([str(self.program), *words], input=stdin.encode(), capture_output=True, env=full, timeout=DEADLINE_S)
         self.assertEqual(done.returncode, code, (words, done.stdout, done.stderr))
         return done.stdout.decode(errors="surrogateescape"), done.stderr.decode()
 

@@ -30,8 +30,11 @@ class Fleet(contextlib.ExitStack):
         wait_for(lambda: self.node.get("/api/v1/host-key").json["digest"], "the key of the cluster")
         word = token(self.node, **token_fields)
         for name in names:
-            self.agents[name] = self.enter_context(Agent(name).join(word))
+            self.agents[name] = self.enter_context(self.new_agent(name).join(word))
             self.await_status(name, "up")
+
+    def new_agent(self, name):
+        return Agent(name, clock=self.node.clock)
 
     def await_status(self, name, status, deadline_s=None):
         wait_for(lambda: self.node.get(f"/api/v1/hosts/{name}").json.get("status") == status, f"{name} to be {status}", deadline_s)

@@ -29,20 +29,39 @@ DEADLINE_S = float(os.environ.get("CHRONOS_TEST_DEADLINE", "30"))
 # Nodes and their jobs inherit the signal handling of this process. A shell ignores these two signals for processes that it starts with "&".
 signal.signal(signal.SIGINT, signal.default_int_handler)
 signal.signal(signal.SIGQUIT, signal.SIG_DFL)
+CURRENT_PROGRAMS = {BUILD / "bin" / "chronos", BUILD / "stepped" / "bin" / "chronos", BUILD / "world" / "bin" / "chronos-world"}
 ENDED = {"success", "failed", "timeout", "cancelled", "lost", "skipped"}
+
+
+class MachineTime:
+    """The time in which tests wait. tests/world/ replaces `timeline` by simulated time."""
+    deadline_s = DEADLINE_S
+    monotonic = staticmethod(time.monotonic)
+
+    def pause(self, waited_s):
+        """Between two looks of wait_for. Each look costs the node processor time too."""
+        time.sleep(min(0.1, max(0.02, waited_s / 10)))
+
+    def serve(self, server):
+        """Lets a socketserver answer requests; returns the function that ends this."""
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        return server.shutdown
+
+
+timeline = MachineTime()
 
 
 def wait_for(condition, what, deadline_s=None):
     """Returns the first true value of condition(); on failure names what it was waiting for."""
-    begin = time.monotonic()
+    begin = timeline.monotonic()
     while True:
         value = condition()
         if value:
             return value
-        waited = time.monotonic() - begin
-        if waited > (deadline_s or DEADLINE_S):
+        waited = timeline.monotonic() - begin
+        if waited > (deadline_s or timeline.deadline_s):
             raise AssertionError(f"waited in vain for {what}; last seen: {value!r}")
-        time.sleep(min(0.1, max(0.02, waited / 10)))  # each question costs the node processor time too
+        timeline.pause(waited)
 
 
 def instant(text):
@@ -155,11 +174,17 @@ class Node:
 
     # --- requests ---
 
-    def request(self, method, path, body=None, headers=None, timeout=DEADLINE_S):
+    def address(self):
+        """For other programs, such as chronosctl."""
+        return f"127.0.0.1:{self.port}"
+
+    def connect(self, timeout):
         if self.tls:
-            connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=timeout, context=self.tls)
-        else:
-            connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
+            return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=timeout, context=self.tls)
+        return http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
+
+    def request(self, method, path, body=None, headers=None, timeout=DEADLINE_S):
+        connection = self.connect(timeout)
         try:
             data = None
             headers = {**self.headers, **(headers or {})}
@@ -171,7 +196,7 @@ class Node:
             answer = Answer(response.status, response.headers, response.read())
         finally:
             connection.close()
-        if self.program in (BUILD / "bin" / "chronos", BUILD / "stepped" / "bin" / "chronos"):  # not an older version
+        if self.program in CURRENT_PROGRAMS:  # not an older version
             openapi.check(BUILD / "tests" / "chronos-openapi", method, path, answer)
         return answer
 
@@ -254,13 +279,13 @@ class LocalServer:
         self.server.daemon_threads = True
         self.address = f"127.0.0.1:{self.server.server_address[1]}"
         self.url = f"http://{self.address}"
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        self.stop_serving = timeline.serve(self.server)
 
     def __enter__(self):
         return self
 
     def __exit__(self, *ignored):
-        self.server.shutdown()
+        self.stop_serving()
         self.server.server_close()
 
 

@@ -4,15 +4,14 @@ import json
 import os
 import signal
 import socket
-import struct
 import subprocess
 import tempfile
-import time
 import unittest
 import uuid
 from pathlib import Path
 
 from agents import Agent
+from clock import Clock
 from harness import Node, Receiver, TestCase, instant, rfc3339, wait_for
 
 HOUR_S, DAY_S = 3600, 86400
@@ -26,26 +25,20 @@ class Week(TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
-        faults = Path(__file__).resolve().parent / "faults"
-        subprocess.run(["gcc", "-Wall", "-Werror", "-shared", "-fPIC", "-o", self.folder / "shim.so", faults / "shim.c", faults / "boot_shim.c"], check=True)
-        (self.folder / "clock").write_bytes(struct.pack("qq", 0, 0))
+        shim = Path(__file__).resolve().parent / "faults" / "boot_shim.c"
+        subprocess.run(["gcc", "-Wall", "-Werror", "-shared", "-fPIC", "-o", self.folder / "shim.so", shim], check=True)
         (self.folder / "boot_id").write_text(f"{uuid.uuid4()}\n")
-        self.midnight = (int(time.time()) // DAY_S + 1) * DAY_S
-        self.set_clock(self.midnight + 60)
-        environment = {"LD_PRELOAD": str(self.folder / "shim.so"), "SHIM_CONTROL": str(self.folder / "clock")}
-        self.node = Node(config=f"agents: {{socket: {self.folder}/agents.sock}}\n", environment=environment)
+        self.midnight = instant("2035-01-01T00:00:00Z")
+        self.clock = self.enterContext(Clock(self.midnight + 60))
+        self.node = Node(config=f"agents: {{socket: {self.folder}/agents.sock}}\n", clock=self.clock)
         self.addCleanup(self.node.close)
         self.node.start()
         wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "the feature level to rise")
-        self.agent = Agent("web-1", {**environment, "CHRONOS_TEST_BOOT_ID": str(self.folder / "boot_id")})
+        self.agent = Agent("web-1", {"LD_PRELOAD": str(self.folder / "shim.so"), "CHRONOS_TEST_BOOT_ID": str(self.folder / "boot_id")}, clock=self.clock)
         self.addCleanup(self.agent.close)
         self.agent.join("--local", "--socket", str(self.folder / "agents.sock")).start()
         self.receiver = Receiver()
         self.addCleanup(self.receiver.__exit__)
-
-    def set_clock(self, to_s):
-        with open(self.folder / "clock", "r+b", buffering=0) as file:  # the file is mapped, so it must not be replaced
-            file.write(struct.pack("q", int((to_s - time.time()) * 1e9)))
 
     def copies(self):
         """Asks the keeper without starting a program, which also makes it look at the clock."""
@@ -67,16 +60,13 @@ class Week(TestCase):
         def is_done():
             return not any(one["running"] or one["waiting"] or ("next_due_at" in one and instant(one["next_due_at"]) <= due_s)
                            for one in self.copies().values())
-        self.set_clock(due_s)
-        deadline = time.monotonic() + 30
-        while not is_done():
-            self.assertLess(time.monotonic(), deadline, self.agent.log()[-2000:])
-            time.sleep(0.005)  # wait_for looks too seldom for so many steps
+        self.clock.set(due_s)
+        wait_for(is_done, f"the runs of {rfc3339(due_s)}")
 
     def reboot(self, up_s):
         self.agent.kill9()
         (self.folder / "boot_id").write_text(f"{uuid.uuid4()}\n")
-        self.set_clock(up_s)
+        self.clock.set(up_s)
         self.agent.spawn().wait_state("connecting")
         wait_for(lambda: self.written("boot"), "the run of @reboot")
 
@@ -103,7 +93,7 @@ class Week(TestCase):
         self.assertEqual(self.copies()["often"]["backlog"], STEPS)
         self.assertRegex(self.agent.call("status").stdout, rf"active +0 +{STEPS} +often")
 
-        self.set_clock(due[-1] + 300)
+        self.clock.set(due[-1] + 300)
         self.node.start()
         os.kill(self.agent.process.pid, signal.SIGHUP)  # it dials at once
         wait_for(lambda: not any(one["backlog"] for one in self.copies().values()), "the backlog to be stored")

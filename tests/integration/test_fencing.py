@@ -102,8 +102,7 @@ class Restores(RestoreCase):
         self.job("a", locks=["db"])
         self.go_to(MONDAY + 300 * DAY_S)
         ahead = self.numbers(1)
-        self.stage.clock.ahead_s -= 400 * DAY_S
-        self.stage.clock.move_to(MONDAY + DAY_S)
+        self.stage.clock.set(MONDAY + DAY_S)
         wait_for(lambda: "the wall clock was set back" in self.stage.node.log(), "the correction")
         assert_growing(self, ahead + self.across_restores())
 

@@ -3,8 +3,8 @@
 
 | variable | default | |
 |---|---|---|
-| CHRONOS_LAWS_SEED | 1 | seed of the first sequence; the next ones count up. `random` picks one |
-| CHRONOS_LAWS_SECONDS | 120 | no sequence begins after this time; 0 plays one |
+| CHRONOS_TEST_SEED | 1 | seed of the first sequence; the next ones count up |
+| CHRONOS_TEST_SEEDS | 6 | the number of sequences |
 | CHRONOS_LAWS_SHRINK_SECONDS | 240 | time to look for a shorter sequence that fails |
 | CHRONOS_LAWS | all | the laws to check, such as `2,4` |
 | CHRONOS_LAWS_STEPS | | a file with steps as a failure prints them, to play in place of random ones |
@@ -13,11 +13,8 @@ Add a field in laws/features.py, an operation in laws/operations.py. laws/search
 Seeds that are multiples of 3 have a job on all hosts, and many operations on hosts. Seeds 2, 8, 14 and so on have an autonomous job.
 Seeds 1, 4, 7 and so on have a pipeline with values, resumes, approvals and calls: laws/pipeline_operations.py.
 """
-import itertools
 import json
 import os
-import random
-import time
 import unittest
 from pathlib import Path
 
@@ -38,12 +35,9 @@ class LawsTest(unittest.TestCase):
     def test_laws(self):
         if path := setting("_STEPS", None):
             return self.play(json.loads(Path(path).read_text()), path)
-        first = random.randrange(10**9) if setting("_SEED", 1) == "random" else int(setting("_SEED", 1))
-        end = time.monotonic() + float(setting("_SECONDS", 120))
-        for seed in itertools.count(first):
-            self.play(search.draw_sequence(seed), f"CHRONOS_LAWS_SEED={seed}")
-            if time.monotonic() >= end:
-                break
+        first = int(os.environ.get("CHRONOS_TEST_SEED", "1"))
+        for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", "6"))):
+            self.play(search.draw_sequence(seed), f"CHRONOS_TEST_SEED={seed}")
         print(f"seeds {first} to {seed}: {dict(search.performed.most_common())}")
 
 

@@ -11,10 +11,10 @@ import unittest
 from harness import BUILD, DEADLINE_S, Node, TestCase, instant, rfc3339, wait_for
 from members import QUIET, free_port
 
-from laws.clock import DAY_S, HOUR_S, MONDAY
+from laws.clock import DAY_S, HOUR_S, MONDAY, at
 from laws.stage import Stage
+from laws.stage_case import StageCase
 from test_events import Listener, is_job
-from test_rounds import StageCase, at
 
 HOURLY = "0 * * * *"
 CTL = BUILD / "bin" / "chronosctl"
@@ -115,8 +115,7 @@ class DueTimes(RestoreCase):
     def test_a_restore_under_a_wrong_clock_drops_no_future_times(self):
         self.job("a", schedule=HOURLY)
         self.restore(self.stage.snapshot(), MONDAY + 300 * DAY_S + HOUR_S / 2)
-        self.stage.clock.ahead_s -= 400 * DAY_S
-        self.stage.clock.move_to(at(MONDAY, 2, 30))
+        self.stage.clock.set(at(MONDAY, 2, 30))
         wait_for(lambda: instant(self.stage.get("/jobs/a")["next_run"]) == at(MONDAY, 3), "the schedule to follow the clock")
         wait_for(lambda: "the wall clock was set back" in self.stage.node.log(), "the end of the correction")
         self.stage.clock.move_to(at(MONDAY, 3))
@@ -137,7 +136,7 @@ class DueTimes(RestoreCase):
 class OlderSnapshots(RestoreCase):
     def test_levels_1_and_2(self):
         for level in (1, 2):
-            with self.subTest(level), Node(environment={**self.stage.environment, "CHRONOS_TEST_FEATURE_LEVEL": str(level)}) as old:
+            with self.subTest(level), Node(environment={**self.stage.environment, "CHRONOS_TEST_FEATURE_LEVEL": str(level)}, clock=self.stage.clock) as old:
                 wait_for(lambda: old.get("/api/v1/cluster/status").json["feature_level"] == level, "the level")
                 old.create(name="a", schedule=HOURLY, command="true")
                 old.create(name="busy", schedule="@manually", command="sleep 100")

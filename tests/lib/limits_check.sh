@@ -18,7 +18,7 @@ for name in $names; do
         echo "$name: no module uses it; take it out of $header"
         failed=1
     fi
-    if ! grep -rqw --include='test_*' "$name" tests/unit tests/integration; then
+    if ! grep -rqw --include='test_*' "$name" tests/unit tests/integration tests/world; then
         echo "$name: no test names it; hit it at the limit and one beyond, in a test of its module"
         failed=1
     fi

@@ -3,6 +3,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <linux/futex.h>
+#include <poll.h>
 #include <pthread.h>
 #include <sched.h>
 #include <semaphore.h>
@@ -19,24 +20,28 @@
 
 #include "chance.h"
 
-enum { THREADS_MAX = 256, SECOND_NS = 1000000000, CLOCK_CALL_NS = 100, SIGNAL_SET_BYTES = 8 };
+enum { THREADS_MAX = 1024, WATCHED_MAX = 4096, SECOND_NS = 1000000000, CLOCK_CALL_NS = 100, SIGNAL_SET_BYTES = 8 };
 #define NEVER UINT64_MAX
-#define WALL_OFFSET_NS (UINT64_C(1900000000) * SECOND_NS) /* the wall clock begins in 2030 */
 
 struct thread {
     enum { THREAD_NONE, THREAD_READY, THREAD_WAITS, THREAD_ENDED } state;
     atomic_uint turn;  /* 1: this thread runs next */
     const void *event; /* address of what it waits for */
     uint64_t until_ns;
-    bool is_late;
+    struct pollfd *fds; /* the descriptors that it waits for */
+    nfds_t fd_count;
+    uint64_t processor_ns;
+    bool is_late, is_detached;
     pthread_t id;
     void *(*run)(void *arg);
     void *arg;
 };
-static struct thread threads[THREADS_MAX];
+static struct thread threads[THREADS_MAX], *threads_end; /* no thread has ever been at or behind the end */
 static uint64_t dice, *now;
-static _Thread_local struct thread *self; /* NULL: not ordered */
-static const char descriptors;            /* the event of threads that wait for a descriptor */
+static uint64_t wall_offset_ns = UINT64_C(1900000000) * SECOND_NS; /* the wall clock begins in 2030 */
+static _Thread_local struct thread *self;                          /* NULL: not ordered */
+static const char descriptors;                                     /* the event of threads that wait for a descriptor */
+static const char idleness;                                        /* the event of threads_settle */
 
 #define REAL(name)                                                                                                     \
     static __typeof__(&name) real;                                                                                     \
@@ -59,6 +64,7 @@ void threads_begin(uint64_t seed, uint64_t *now_ns)
     dice = seed;
     now = now_ns;
     self = &threads[0];
+    threads_end = self + 1;
     self->state = THREAD_READY;
     self->id = pthread_self();
 }
@@ -82,7 +88,7 @@ static uint32_t count_ready(uint64_t *ret_soonest_ns)
 {
     uint32_t ready = 0;
     *ret_soonest_ns = NEVER;
-    for (struct thread *t = threads; t < threads + THREADS_MAX; t++) {
+    for (struct thread *t = threads; t < threads_end; t++) {
         if (t->state == THREAD_WAITS && t->until_ns <= *now) {
             t->state = THREAD_READY;
             t->is_late = true;
@@ -94,10 +100,49 @@ static uint32_t count_ready(uint64_t *ret_soonest_ns)
     return ready;
 }
 
+static void wake(const void *event, uint32_t most)
+{
+    for (struct thread *t = threads; t < threads_end && most > 0; t++) {
+        if (t->state != THREAD_WAITS || t->event != event)
+            continue;
+        t->state = THREAD_READY;
+        most--;
+    }
+}
+
+/* Wakes the threads that have a descriptor with an event. */
+static void look_at_descriptors(void)
+{
+    static struct pollfd all[WATCHED_MAX];
+    static struct thread *owners[WATCHED_MAX];
+    nfds_t count = 0;
+    for (struct thread *t = threads; t < threads_end; t++) {
+        for (nfds_t i = 0; t->state == THREAD_WAITS && t->event == &descriptors && i < t->fd_count; i++) {
+            if (count == WATCHED_MAX)
+                abort();
+            owners[count] = t;
+            all[count++] = t->fds[i];
+        }
+    }
+    if (threads_poll_machine(all, count, 0) <= 0)
+        return;
+    for (nfds_t i = 0; i < count; i++)
+        if (all[i].revents != 0)
+            owners[i]->state = THREAD_READY;
+}
+
 static struct thread *choose(void)
 {
     uint64_t soonest;
     uint32_t ready = count_ready(&soonest);
+    if (ready == 0) {
+        look_at_descriptors();
+        ready = count_ready(&soonest);
+    }
+    if (ready == 0) {
+        wake(&idleness, 1);
+        ready = count_ready(&soonest);
+    }
     if (ready == 0 && soonest == NEVER) {
         (void)fputs("all threads wait, and nothing will wake them\n", stderr);
         _exit(1);
@@ -133,16 +178,6 @@ static bool wait_for(const void *event, uint64_t until_ns)
     return !self->is_late;
 }
 
-static void wake(const void *event, uint32_t most)
-{
-    for (struct thread *t = threads; t < threads + THREADS_MAX && most > 0; t++) {
-        if (t->state != THREAD_WAITS || t->event != event)
-            continue;
-        t->state = THREAD_READY;
-        most--;
-    }
-}
-
 void threads_yield(void)
 {
     if (self != NULL)
@@ -152,6 +187,16 @@ void threads_yield(void)
 void threads_pause(uint64_t ns)
 {
     (void)wait_for(NULL, *now + ns);
+}
+
+void threads_settle(void)
+{
+    (void)wait_for(&idleness, NEVER);
+}
+
+void threads_set_wall(uint64_t unix_ns)
+{
+    wall_offset_ns = unix_ns - *now;
 }
 
 void threads_tell_descriptors(void)
@@ -166,7 +211,7 @@ static void *run(void *arg)
     self = arg;
     await_turn();
     void *result = self->run(self->arg);
-    self->state = THREAD_ENDED;
+    self->state = self->is_detached ? THREAD_NONE : THREAD_ENDED;
     wake(self, THREADS_MAX);
     struct thread *next = choose();
     self = NULL; /* what libc does at the end of a thread needs no order */
@@ -185,6 +230,7 @@ int pthread_create(pthread_t *id, const pthread_attr_t *attributes, void *(*func
     if (made == threads + THREADS_MAX)
         return EAGAIN;
     *made = (struct thread){.state = THREAD_READY, .run = function, .arg = arg};
+    threads_end = made < threads_end ? threads_end : made + 1;
     int failed = real(id, attributes, run, made);
     if (failed != 0)
         made->state = THREAD_NONE;
@@ -196,7 +242,7 @@ int pthread_create(pthread_t *id, const pthread_attr_t *attributes, void *(*func
 int pthread_join(pthread_t id, void **result)
 {
     REAL(pthread_join);
-    for (struct thread *t = threads; self != NULL && t < threads + THREADS_MAX; t++) {
+    for (struct thread *t = threads; self != NULL && t < threads_end; t++) {
         if (t->state == THREAD_NONE || !pthread_equal(t->id, id))
             continue;
         while (t->state != THREAD_ENDED)
@@ -205,6 +251,15 @@ int pthread_join(pthread_t id, void **result)
         break;
     }
     return real(id, result);
+}
+
+/* Only for a thread that has not run yet, or for the calling one. */
+int pthread_detach(pthread_t id)
+{
+    REAL(pthread_detach);
+    for (struct thread *t = threads; self != NULL && t < threads_end; t++)
+        t->is_detached |= t->state == THREAD_READY && pthread_equal(t->id, id);
+    return real(id);
 }
 
 int sched_yield(void)
@@ -277,7 +332,7 @@ int pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex)
 int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex, const struct timespec *at)
 {
     uint64_t until = (uint64_t)at->tv_sec * SECOND_NS + (uint64_t)at->tv_nsec;
-    return wait_condition(condition, mutex, until >= WALL_OFFSET_NS ? until - WALL_OFFSET_NS : until);
+    return wait_condition(condition, mutex, until >= wall_offset_ns ? until - wall_offset_ns : until);
 }
 
 int pthread_cond_signal(pthread_cond_t *condition)
@@ -294,6 +349,40 @@ int pthread_cond_broadcast(pthread_cond_t *condition)
 
 /* --- descriptors --- */
 
+int threads_poll_machine(struct pollfd *fds, nfds_t count, int ms)
+{
+    const struct timespec wait = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L};
+    return ppoll(fds, count, ms < 0 ? NULL : &wait, NULL);
+}
+
+static void wait_for_descriptors(struct pollfd *fds, nfds_t count, uint64_t until_ns)
+{
+    self->fds = fds;
+    self->fd_count = count;
+    (void)wait_for(&descriptors, until_ns);
+}
+
+int poll(struct pollfd *fds, nfds_t count, int ms)
+{
+    if (self == NULL)
+        return threads_poll_machine(fds, count, ms);
+    const uint64_t until = ms < 0 ? NEVER : *now + (uint64_t)ms * 1000000;
+    for (;;) {
+        const int ready = threads_poll_machine(fds, count, 0);
+        if (ready != 0 || *now >= until)
+            return ready;
+        wait_for_descriptors(fds, count, until);
+    }
+}
+
+/* With _FORTIFY_SOURCE, a call of poll may become this one. */
+int __poll_chk(struct pollfd *fds, nfds_t count, int ms, size_t size);
+int __poll_chk(struct pollfd *fds, nfds_t count, int ms, size_t size)
+{
+    (void)size;
+    return poll(fds, count, ms);
+}
+
 int epoll_pwait(int epoll, struct epoll_event *events, int count, int ms, const sigset_t *mask)
 {
     if (self == NULL)
@@ -303,7 +392,7 @@ int epoll_pwait(int epoll, struct epoll_event *events, int count, int ms, const 
         int ready = (int)syscall(SYS_epoll_pwait, epoll, events, count, 0, mask, SIGNAL_SET_BYTES);
         if (ready != 0 || *now >= until)
             return ready;
-        (void)wait_for(&descriptors, until);
+        wait_for_descriptors(&(struct pollfd){.fd = epoll, .events = POLLIN}, 1, until);
     }
 }
 
@@ -319,7 +408,10 @@ int clock_gettime(clockid_t clock, struct timespec *ret)
     if (self == NULL)
         return (int)syscall(SYS_clock_gettime, clock, ret);
     bool is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI;
-    uint64_t ns = (*now += CLOCK_CALL_NS) + (is_wall ? WALL_OFFSET_NS : 0);
+    uint64_t ns = (*now += CLOCK_CALL_NS) + (is_wall ? wall_offset_ns : 0);
+    self->processor_ns += CLOCK_CALL_NS;
+    if (clock == CLOCK_THREAD_CPUTIME_ID)
+        ns = self->processor_ns;
     *ret = (struct timespec){.tv_sec = (time_t)(ns / SECOND_NS), .tv_nsec = (long)(ns % SECOND_NS)};
     return 0;
 }
@@ -348,7 +440,7 @@ int clock_nanosleep(clockid_t clock, int flags, const struct timespec *wanted, s
         return syscall(SYS_clock_nanosleep, clock, flags, wanted, left) == 0 ? 0 : errno;
     uint64_t ns = (uint64_t)wanted->tv_sec * SECOND_NS + (uint64_t)wanted->tv_nsec;
     if ((flags & TIMER_ABSTIME) != 0)
-        ns -= clock == CLOCK_REALTIME ? WALL_OFFSET_NS + *now : *now;
+        ns -= clock == CLOCK_REALTIME ? wall_offset_ns + *now : *now;
     threads_pause(ns);
     return 0;
 }

@@ -5,6 +5,7 @@
 #ifndef CHRONOS_TESTS_POWER_THREADS_H
 #define CHRONOS_TESTS_POWER_THREADS_H
 
+#include <poll.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -15,5 +16,9 @@ uint64_t threads_chance(uint64_t below);
 void threads_yield(void);            /* another thread may run now */
 void threads_pause(uint64_t ns);     /* others run meanwhile */
 void threads_tell_descriptors(void); /* one may have become readable */
+void threads_settle(void);           /* returns when no other thread can run before more time has passed */
+void threads_set_wall(uint64_t unix_ns);
+/* poll(2) on the machine's time. No other thread runs meanwhile, and no simulated time passes. */
+int threads_poll_machine(struct pollfd *fds, nfds_t count, int ms);
 
 #endif

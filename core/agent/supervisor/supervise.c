@@ -31,6 +31,7 @@ enum {
 /* Times are milliseconds of CLOCK_BOOTTIME, which also counts while the machine sleeps. */
 struct supervisor {
     struct supervision given;
+    struct clock clock;
     struct capture_budget budget;
     struct attempts attempts;
     struct attempt *attempt;
@@ -68,7 +69,7 @@ static uint32_t replicated_bytes(const struct supervisor *s)
     return (uint32_t)earlier(s->given.assignment->replicated_output_bytes, SUPERVISOR_REPORT_OUTPUT_MAX);
 }
 
-static enum status add_attempt(struct supervisor *s, const struct clock *clock, struct error *err)
+static enum status add_attempt(struct supervisor *s, struct error *err)
 {
     const struct run_assignment *a = s->given.assignment;
     struct open_run run = {
@@ -82,7 +83,7 @@ static enum status add_attempt(struct supervisor *s, const struct clock *clock, 
         .extras = {.fencing_number = (int64_t)a->fencing_number, .call_id = a->call_id, .round = a->round}};
     memcpy(run.job_name, a->job_name, sizeof run.job_name);
     s->budget.limit_bytes = CAPTURED_TOTAL_MAX;
-    attempts_init(&s->attempts, clock, &s->budget, a->captured_output_bytes, replicated_bytes(s), wake, s);
+    attempts_init(&s->attempts, &s->clock, &s->budget, a->captured_output_bytes, replicated_bytes(s), wake, s);
     if (attempts_add(&s->attempts, &run, &s->attempt, err) != STATUS_OK)
         return err->code;
     struct attempt *attempt = s->attempt;
@@ -358,20 +359,21 @@ static void write_result(struct supervisor *s)
 
 void supervise(const struct supervision *supervision)
 {
-    static struct supervisor s; /* threads of a plugin may outlive this function */
-    static struct clock clock;
     struct error err;
-    clock = (struct clock){.wall_ms = clock_system.wall_ms, .monotonic_ns = boot_ns, .arg = clock_system.arg};
-    s.given = *supervision;
-    s.began_ms = clock_boot_ms();
-    spool_init(&s.spool, s.given.files.output);
-    if (add_attempt(&s, &clock, &err) != STATUS_OK)
+    struct supervisor *s = calloc(1, sizeof *s); /* never freed: threads of a plugin may outlive this function */
+    if (s == NULL)
         return;
-    start(&s);
-    watch(&s);
-    write_result(&s);
-    slot_close(&s.given.files); /* the keeper need not wait for the rest */
-    (void)dispatcher_free(s.dispatcher);
-    as_cron_mail(s.output);
+    s->clock = (struct clock){.wall_ms = clock_system.wall_ms, .monotonic_ns = boot_ns};
+    s->given = *supervision;
+    s->began_ms = clock_boot_ms();
+    spool_init(&s->spool, s->given.files.output);
+    if (add_attempt(s, &err) != STATUS_OK)
+        return;
+    start(s);
+    watch(s);
+    write_result(s);
+    slot_close(&s->given.files); /* the keeper need not wait for the rest */
+    (void)dispatcher_free(s->dispatcher);
+    as_cron_mail(s->output);
     session_close();
 }

@@ -6,7 +6,7 @@ import copy
 from dataclasses import dataclass
 from typing import Callable
 
-from harness import ENDED, rfc3339, wait_for
+from harness import ENDED, instant, rfc3339, wait_for
 
 from laws.alerts import NOTIFIERS
 from laws.clock import HOUR_S, MINUTE_S
@@ -328,10 +328,25 @@ def receivers_work(world):
     if not world.down:
         raise NothingToDo
     world.down.clear()
-    wait_for(lambda: not any(world.is_sending(name) for name in world.notifiers), "messages to be sent or given up")
-    if world.next_due_time() - world.clock.now() < 3 * MINUTE_S:
+    while due := wait_for(lambda: next_attempts(world), "the attempts of messages to end")[1:]:
+        pass_until(world, min(due))
+    if any(world.get(f"/notifiers/{name}")["health"]["state"] == "failing" for name in world.notifiers):
+        pass_until(world, world.clock.now() + HOUR_S + 1)  # ALERT_RETRY_MS
+
+
+def next_attempts(world):
+    """None while a message is on its way. Otherwise True, followed by the times of the retries that wait."""
+    runs = [run for name in world.notifiers for run in world.get(f"/notifiers/{name}/executions")["executions"] if run["status"] not in ENDED]
+    due = [instant(run["next_attempt_at"]) for run in runs if run.get("next_attempt_at")]
+    return [True, *due] if not runs or (due and min(due) > world.clock.now()) else None
+
+
+def pass_until(world, time):
+    """Stops at each due time on the way, and never just before one."""
+    while world.next_due_time() <= time + 3 * MINUTE_S:
         tick(world)
-    world.let_retries_come()
+    world.clock.move_to(time)
+    world.pass_marker()
 
 
 # --- nodes ---

@@ -8,7 +8,7 @@ import tempfile
 import uuid
 from pathlib import Path
 
-from harness import BUILD, DEADLINE_S, ENDED, instant, wait_for
+from harness import DEADLINE_S, ENDED, instant, wait_for
 from members import Cluster
 
 from laws.clock import HOUR_S, MINUTE_S, MONDAY, Clock
@@ -19,7 +19,6 @@ MISFIRE_S = 2 * MINUTE_S
 # Continues the key "executors" of a member. A step of the clock must not look like clock skew.
 EXECUTORS = "  http: {breaker: {failures: 0}}\n"
 SCHEDULER = f"scheduler: {{misfire_threshold: {MISFIRE_S}s, clock_tolerance: 1h}}\n"
-RETRY_SCALE = 50  # the attempts of a message take two seconds together
 MARKERS = ("marker-first", "marker-second")
 
 
@@ -36,18 +35,23 @@ class Stage:
         self.cleanup = contextlib.ExitStack()
         self.folder = Path(self.cleanup.enter_context(tempfile.TemporaryDirectory(prefix="chronos-laws-")))
         self.folder.chmod(0o755)
-        self.clock, self.commands = Clock(self.folder, now), Commands(self.folder)
+        self.commands = Commands(self.folder)
         self.cleanup.callback(self.commands.release)
         self.inbox = self.cleanup.enter_context(Inbox())
-        self.cluster = Cluster(size, EXECUTORS + self.more_executors() + SCHEDULER + config)
+        self.cluster = self.make_cluster(size, EXECUTORS + self.more_executors() + SCHEDULER + config, now)
         self.node = self.cluster.nodes[0]  # takes the requests
-        if size == 1:  # without an address it founds its cluster at once
-            self.node.config = self.node.config.replace(f"    address: {self.node.raft}\n", "")
-        self.environment = {**self.clock.environment, "CHRONOS_TEST_RETRY_SCALE": str(RETRY_SCALE), "ROUTING_KEY": "key", "INBOX": self.inbox.url}
+        self.clock = self.node.clock
+        self.environment = {"ROUTING_KEY": "key", "INBOX": self.inbox.url}
         for node in self.cluster.nodes:
             node.environment.update(self.environment)
             self.cleanup.callback(node.close)
         self.patience_s = DEADLINE_S
+
+    def make_cluster(self, size, config, now):
+        cluster = Cluster(size, config, self.cleanup.enter_context(Clock(now)))
+        if size == 1:  # without an address it founds its cluster at once
+            cluster.nodes[0].config = cluster.nodes[0].config.replace(f"    address: {cluster.nodes[0].raft}\n", "")
+        return cluster
 
     def more_executors(self):
         return ""
@@ -84,8 +88,8 @@ class Stage:
         return self.api("GET", path, node=node)
 
     def ctl(self, *words, node=None):
-        environment = {"PATH": os.environ["PATH"], "CHRONOSCTL_SERVER": f"127.0.0.1:{(node or self.node).port}", **self.clock.environment}
-        return subprocess.run([BUILD / "bin" / "chronosctl", *words], env=environment, stdin=subprocess.DEVNULL, capture_output=True,
+        environment = {"PATH": os.environ["PATH"], "CHRONOSCTL_SERVER": (node or self.node).address(), **self.clock.environment}
+        return subprocess.run([self.clock.programs / "bin" / "chronosctl", *words], env=environment, stdin=subprocess.DEVNULL, capture_output=True,
                               text=True, timeout=2 * DEADLINE_S)
 
     def documents(self):
@@ -151,7 +155,7 @@ class Stage:
 
     def let_retries_come(self):
         """Moves the clock to the time at which messages that were given up are sent again."""
-        self.clock.move_to(self.clock.now() + HOUR_S / RETRY_SCALE + 1)
+        self.clock.move_to(self.clock.now() + HOUR_S + 1)
         self.pass_marker()
 
     # --- faults ---

@@ -113,7 +113,7 @@ class World(Stage):
         self.companion = None
         self.memory = {}  # for laws that compare with an earlier step
         self.inbox.refuses = lambda notice: notice.notifier in self.down
-        self.spare = Node(LISTENS + "executors:\n" + self.more_executors(), environment=dict(self.environment))  # an empty cluster for imports
+        self.spare = Node(LISTENS + "executors:\n" + self.more_executors(), environment=dict(self.environment), clock=self.clock)  # an empty cluster for imports
         self.cleanup.callback(self.spare.close)
         for node in self.cluster.nodes:
             node.config += f'agents: {{address: "{node.host}:{free_port(node.host)}"}}\n'
@@ -129,7 +129,7 @@ class World(Stage):
             self.api("PUT", f"/calendars/{calendar.pop('name')}", calendar)
         wait_for(lambda: self.get("/host-key")["digest"] and len(self.get("/host-key")["addresses"]) == len(self.cluster.nodes), "the nodes to listen")
         for name in HOSTS:
-            self.agents[name] = self.cleanup.enter_context(Agent(name, self.clock.environment).join(token(self.node, **LABELS)))
+            self.agents[name] = self.cleanup.enter_context(Agent(name, clock=self.clock).join(token(self.node, **LABELS)))
         wait_for(lambda: self.get("/host-key", self.spare)["digest"], "the spare node to listen")
         self.cleanup.enter_context(Agent(HOSTS[0]).join(token(self.spare, **LABELS)))  # without a host, it would report the jobs as held
         self.companion = detached.Companion(self)

@@ -163,7 +163,7 @@ static const struct sample {
     {"/api/v1/cluster/snapshots", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/cluster/snapshot", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/cluster/nodes/:node", METHOD_DELETE, NULL, NULL, NULL},
-    /* test_hosts.py and test_hosts_rollout.py for these */
+    /* test_hosts.py and world/test_hosts_rollout.py for these */
     {"/api/v1/hosts/:host", METHOD_PATCH, NULL, NULL, NULL},
     {"/api/v1/hosts/:host", METHOD_DELETE, NULL, NULL, NULL},
     {"/api/v1/hosts/:host/replace", METHOD_POST, NULL, NULL, NULL},
@@ -181,7 +181,7 @@ static const struct sample {
     {"/api/v1/jobs/:job/calls/:call", METHOD_DELETE, NULL, NULL, NULL},
     {"/api/v1/jobs/:job/calls/repeat", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/jobs/:job/calls/drop", METHOD_POST, NULL, NULL, NULL},
-    /* test_approval.py for these */
+    /* world/test_approval.py for these */
     {"/api/v1/executions/:execution/approve", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/executions/:execution/refuse", METHOD_POST, NULL, NULL, NULL},
     /* test_hosts_autonomous.py for these */

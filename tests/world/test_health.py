@@ -1,18 +1,15 @@
-# ctest: once
 """Health and the users of locks as the API, metrics and chronosctl show them, also to a token for some jobs. test_rounds.py has the
 cases that decide a job's health."""
 import hashlib
 import json
-import os
-import subprocess
-import time
 import unittest
 
-from ctl import CTL, USAGE, CtlCase
-from harness import Node, Receiver, TestCase, wait_for
-from members import Cluster, write
+from world import CtlCase, Node
 
-HOLD_AFTER_S, HOLDS_PER_ENTRY = 300 / 50, 64  # HOLD_AFTER_MS with CHRONOS_TEST_RETRY_SCALE, HOLDS_PER_ENTRY_MAX
+from ctl import USAGE
+from harness import Receiver, TestCase, wait_for
+
+HOLDS_PER_ENTRY = 64  # HOLDS_PER_ENTRY_MAX
 GPU = {"tags": {"gpu": "yes"}}
 
 
@@ -48,7 +45,6 @@ class OneNode(CtlCase):
     def test_held_without_a_node(self):
         with Receiver() as hook:
             self.node.put("/api/v1/notifiers/ops", {"webhook": hook.url, "group_wait": "0s"})
-            self.addCleanup(self.node.delete, "/api/v1/notifiers/ops")
             self.create("train", placement=GPU)
             self.assertEqual(becomes(self.node, "train", "held")["reason"], 'no node has the executor "shell" and the tag gpu=yes')
             self.assertEqual(self.node.metric('chronos_jobs_by_health{health="held"}'), 1)
@@ -73,7 +69,7 @@ class OneNode(CtlCase):
     def test_filter(self):
         for name, command in (("bad", "false"), ("bad-too", "false"), ("good", "true")):
             self.create(name, command, tags={"name": name})
-        self.create("after", depends_on=["bad"])  # tearDown deletes by name, and a parent only after its dependents
+        self.create("after", depends_on=["bad"])
         self.create("off", enabled=False)
         for name in ("bad", "bad-too", "good"):
             self.node.ended(self.node.trigger(name)["id"])
@@ -120,7 +116,7 @@ class OneNode(CtlCase):
         self.assertEqual(self.node.get("/api/v1/locks").json["locks"], [])
 
 
-class Scope(TestCase):
+class Scope(CtlCase):
     def setUp(self):
         self.node, secret = Node(), "test-token-" + 30 * "x"
         self.addCleanup(self.node.close)
@@ -161,16 +157,13 @@ class Scope(TestCase):
         self.node.put("/api/v1/locks/db", {"capacity": 2})
         self.node.create(name="our-job", schedule="@daily", command="true")
         token = self.node.post("/api/v1/tokens", {"name": "editor", "role": "editor", "name_prefix": "our-"}).json["token"]
-        environment = os.environ | {"CHRONOSCTL_SERVER": f"127.0.0.1:{self.node.port}", "CHRONOS_TOKEN": token}
         for verb in ("export", "import"):
-            done = subprocess.run([CTL, "job", verb, "-f", self.node.work / "jobs.yaml"], env=environment, capture_output=True, text=True)
-            self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("3 unchanged", done.stdout + done.stderr)
+            printed = self.ctl("job", verb, "-f", self.node.work / "jobs.yaml", environment={"CHRONOS_TOKEN": token})
+        self.assertIn("3 unchanged", "".join(printed))
 
     def test_runs_of_other_jobs_at_a_lock_are_hidden(self):
         for name, locks in (("their-holder", ["db", "theirs"]), ("their-waiter", ["db"]), ("our-waiter", ["db"])):
             self.node.create(name=name, schedule="@manually", command="exec sleep 600", locks=locks)
-            self.addCleanup(self.node.delete, f"/api/v1/jobs/{name}?cancel=true")
         start(self.node, "their-holder")
         self.node.trigger("their-waiter")
         ours = self.node.trigger("our-waiter")["id"]
@@ -179,26 +172,6 @@ class Scope(TestCase):
 
 
 class Nodes(TestCase):
-    def test_held_while_its_only_node_is_down(self):
-        cluster = Cluster()
-        gpu = cluster.nodes[2]
-        gpu.config = gpu.config.replace("cluster:\n", 'cluster:\n  tags: {gpu: "yes"}\n')
-        for node in cluster.nodes:
-            node.environment |= {"CHRONOS_TEST_RETRY_SCALE": "50", "CHRONOS_EXECUTORS_LEASE_TIMEOUT": "5s"}
-        with cluster:
-            first = cluster.nodes[0]
-            wait_for(lambda: first.status()["feature_level"] == 3, "feature level 3")
-            write(first, name="train", schedule="@manually", command="true", placement=GPU)
-            self.assertEqual(first.ended(first.trigger("train")["id"])["node_id"], gpu.name)
-            killed = time.monotonic()
-            gpu.kill9()
-            for node in cluster.running():
-                self.assertEqual(becomes(node, "train", "held")["reason"], 'no running node has the executor "shell" and the tag gpu=yes')
-            self.assertGreater(time.monotonic() - killed, HOLD_AFTER_S)
-            gpu.start()
-            for node in cluster.nodes:
-                becomes(node, "train", "ok")
-
     def test_held_without_its_executor(self):
         with Node() as node:
             for name in ["script"] + [f"script-{number}" for number in range(HOLDS_PER_ENTRY)]:

@@ -1,55 +1,34 @@
 """The trends of a job in the API and in chronosctl. A ping job lives through ten days under a clock that jumps."""
-# ctest: once release
 import json
-import struct
-import subprocess
-import tempfile
-import time
 import unittest
 from datetime import date
-from pathlib import Path
 
-from ctl import NOT_FOUND, CtlCase
+from world import CtlCase, StageCase
+
+from ctl import NOT_FOUND
 from harness import rfc3339
-from test_rounds import TUESDAY, StageCase, at
+from laws.clock import DAY_S, MONDAY, TUESDAY, at
 
-from laws.clock import MONDAY
-
-DAY_S = 24 * 3600
 JOBS = "/api/v1/jobs"
 MINUTES = [10] * 6 + [30] * 4
 
 
 class TrendsTest(CtlCase):
-    @classmethod
-    def setUpClass(cls):
-        folder = tempfile.TemporaryDirectory()
-        cls.addClassCleanup(folder.cleanup)
-        shim, cls.control = Path(folder.name) / "shim.so", Path(folder.name) / "control"
-        subprocess.run(["gcc", "-shared", "-fPIC", "-o", shim, Path(__file__).resolve().parent / "faults" / "shim.c"], check=True)
-        cls.control.touch()
-        cls.first_s = (time.time() // DAY_S - len(MINUTES)) * DAY_S + 3600
-        cls.set_clock(cls.first_s)
-        cls.environment = {"LD_PRELOAD": str(shim), "SHIM_CONTROL": str(cls.control)}
-        super().setUpClass()
-        cls.url = cls.node.create(name="old-name", ping={"every": "30d"}, timeout="2h")["ping_url"]
+    first_s = at(MONDAY, 1)
+
+    def setUp(self):
+        super().setUp()
+        node = self.node
+        url = node.create(name="old-name", ping={"every": "30d"}, timeout="2h")["ping_url"]
         for number, minutes in enumerate(MINUTES):
-            cls.set_clock(cls.first_s + number * DAY_S + 600)
+            node.clock.set(self.first_s + number * DAY_S + 600)
             if number == 6:
-                assert cls.node.patch(f"{JOBS}/old-name", {"name": "backup"}).status == 200
-            cls.node.post(f"{cls.url}/start")
-            cls.set_clock(cls.first_s + number * DAY_S + 630 + minutes * 60)
-            cls.node.post(cls.url, "x" * 2048)
-        cls.node.post(f"{cls.url}/fail")
-        cls.set_clock(time.time())
-
-    def tearDown(self):
-        """The history stays."""
-
-    @classmethod
-    def set_clock(cls, to_s):
-        with open(cls.control, "r+b") as control:
-            control.write(struct.pack("qq", int((to_s - time.time()) * 1e9), 0))
+                self.assertEqual(node.patch(f"{JOBS}/old-name", {"name": "backup"}).status, 200)
+            node.post(f"{url}/start")
+            node.clock.set(self.first_s + number * DAY_S + 630 + minutes * 60)
+            node.post(url, "x" * 2048)
+        node.post(f"{url}/fail")
+        node.clock.set(self.first_s + len(MINUTES) * DAY_S)
 
     def day(self, number):
         return rfc3339(self.first_s + number * DAY_S)[:10]

@@ -1,23 +1,16 @@
-# ctest: once
-"""The rules of a job on a real node: bounds, counts, calendars, locks, queues, dependencies. Each has a short schedule."""
-import datetime
-import time
+"""The rules of a job: bounds, counts, calendars, locks, queues, dependencies."""
 import unittest
 
-from harness import Node, TestCase, instant, rfc3339, wait_for
+from world import Node
+
+from harness import TestCase, instant, rfc3339, wait_for
 
 EVERY_SECOND = "* * * * * *"
 
 
-def seconds(text):
-    return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
-
-
 class Rules(TestCase):
     def setUp(self):
-        self.node = Node()
-        self.addCleanup(self.node.close)
-        self.node.start()
+        self.node = self.enterContext(Node())
 
     def job(self, name):
         return self.node.get(f"/api/v1/jobs/{name}").json
@@ -36,12 +29,12 @@ class Rules(TestCase):
         return wait_for(enough, f"{count} runs of {name} with status {status}")
 
     def test_start_and_end(self):
-        now = time.time()
+        now = self.node.clock.now()
         job = self.node.create(name="a", schedule="@every 1s", command="true", start_at=rfc3339(now + 3), end_at=rfc3339(now + 6))
         self.assertEqual(instant(job["next_run"]), instant(job["start_at"]))
         self.assertEqual(self.disabled("a"), "ended")
-        slots = sorted(seconds(run["scheduled_time"]) for run in self.runs("a"))
-        self.assertEqual([slot - seconds(job["start_at"]) for slot in slots], [0, 1, 2])
+        slots = sorted(instant(run["scheduled_time"]) for run in self.runs("a"))
+        self.assertEqual([slot - instant(job["start_at"]) for slot in slots], [0, 1, 2])
         self.assertIsNone(self.job("a")["next_run"])
 
     def test_number_of_runs(self):
@@ -71,11 +64,11 @@ class Rules(TestCase):
         pending = wait_for(lambda: [run for run in self.runs("a") if run["status"] == "pending"], "a run that is delayed")[0]
         self.assertEqual(pending["reason"], "jitter")
         run = self.node.ended(pending["id"])
-        delay = seconds(run["started_at"]) - seconds(run["scheduled_time"])
+        delay = instant(run["started_at"]) - instant(run["scheduled_time"])
         self.assertTrue(0 < delay < 6, run)
 
     def test_calendars(self):
-        year = datetime.datetime.now(datetime.timezone.utc).year + 1
+        year = 2036
         answer = self.node.put("/api/v1/calendars/holidays", {"days": ["12-25"]})
         self.assertIn(answer.status, (200, 201), answer)
         self.node.put("/api/v1/calendars/now", {"periods": [{"from": "2020-01-01T00:00:00Z", "to": f"{year + 2}-01-01T00:00:00Z"}]})
@@ -92,10 +85,10 @@ class Rules(TestCase):
 
     def test_pauses(self):
         self.node.create(name="a", schedule=EVERY_SECOND, command="true")
-        end = time.time() + 3600
+        end = self.node.clock.now() + 3600
         answer = self.node.post("/api/v1/pauses", {"jobs": ["a"], "until": rfc3339(end)})
         self.assertEqual(answer.status, 201, answer)
-        self.assertGreaterEqual(seconds(self.job("a")["next_run"]), int(end))
+        self.assertGreaterEqual(instant(self.job("a")["next_run"]), int(end))
         self.assertEqual(self.node.get("/api/v1/jobs/a/upcoming?count=1").json["excluded"][0]["reason"], "paused")
 
     def test_a_run_that_takes_long(self):
@@ -113,7 +106,7 @@ class Rules(TestCase):
             self.node.create(name=name, schedule="@manually", command="sleep 1", locks=["db"])
         runs = [self.node.trigger(name) for name in "ab"]
         first, second = (self.node.ended(run["id"]) for run in runs)
-        self.assertGreaterEqual(seconds(second["started_at"]), seconds(first["completed_at"]))
+        self.assertGreaterEqual(instant(second["started_at"]), instant(first["completed_at"]))
 
     def test_queues(self):
         self.node.create(name="one", schedule="@manually", command="sleep 2", concurrency="queue")

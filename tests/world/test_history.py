@@ -1,13 +1,9 @@
 """What stays of a job and its runs as time passes, and the order of runs after an outage."""
-# ctest: once release
-import struct
-import subprocess
-import tempfile
-import time
 import unittest
-from pathlib import Path
 
-from harness import Node, TestCase, rfc3339, wait_for
+from world import Node
+
+from harness import TestCase, rfc3339, wait_for
 
 MONTH_S = 31 * 24 * 3600
 LINES = 30000  # more than the record of a run holds
@@ -17,19 +13,11 @@ class Later(TestCase):
     """The node stops, and starts again with a later clock."""
 
     def begin(self, config=None):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        shim, self.control = Path(folder.name) / "shim.so", Path(folder.name) / "control"
-        source = Path(__file__).resolve().parent / "faults" / "shim.c"
-        subprocess.run(["gcc", "-O2", "-shared", "-fPIC", "-o", shim, source], check=True)
-        self.control.write_bytes(struct.pack("qq", 0, 0))
-        self.node = Node(config, environment={"LD_PRELOAD": str(shim), "SHIM_CONTROL": str(self.control)})
-        self.addCleanup(self.node.close)
-        self.node.start()
+        self.node = self.enterContext(Node(config))
 
     def come_back(self, ahead_s):
         self.node.stop()
-        self.control.write_bytes(struct.pack("qq", int(ahead_s * 1e9), 0))
+        self.node.clock.set(self.node.clock.now() + ahead_s)
         self.node.start()
 
 
@@ -91,7 +79,7 @@ class Order(Later):
 class AfterLast(TestCase):
     def test_delete_on_success(self):
         with Node() as node:
-            at, mended = f"@at {rfc3339(time.time() + 3)}", node.work / "mended"
+            at, mended = f"@at {rfc3339(node.clock.now() + 3)}", node.work / "mended"
             for name, command, when in (("good", "true", {"schedule": at}), ("bad", f"test -e {mended}", {"schedule": at}),
                                         ("counted", "true", {"schedule": "@every 1s", "max_runs": 2})):
                 node.create(name=name, command=command, after_last="delete_on_success", retry_policy={"max_attempts": 1}, **when)

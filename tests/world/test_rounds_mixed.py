@@ -1,12 +1,10 @@
-# ctest: once release
-"""Joins, blocked jobs and owed messages together with outages, disabled parents and edits. The clock moves as in test_rounds.py."""
+"""Joins, blocked jobs and owed messages together with outages, disabled parents and edits."""
 import unittest
 
-from harness import instant
-from test_rounds import TUESDAY, StageCase, at
+from world import StageCase
 
-from laws.clock import HOUR_S, MONDAY
-from laws.stage import RETRY_SCALE
+from harness import instant
+from laws.clock import HOUR_S, MONDAY, TUESDAY, at
 
 
 class JoinTest(StageCase):
@@ -114,13 +112,13 @@ class OwedTest(StageCase):
         self.stage.let_retries_come()
         self.eventually(lambda: self.inbox.events("chat"), [("a", "failed")])
         given_up, sent = sorted(self.stage.get("/notifiers/chat/executions")["executions"], key=lambda run: run["id"])
-        self.assertGreaterEqual(instant(sent["scheduled_time"]) - instant(given_up["completed_at"]), HOUR_S / RETRY_SCALE - 1)
+        self.assertGreaterEqual(instant(sent["scheduled_time"]) - instant(given_up["completed_at"]), HOUR_S - 1)
 
     def test_a_test_message_that_arrives_brings_it_at_once(self):
         self.api("POST", "/notifiers/chat/test")
         self.eventually(lambda: self.inbox.events("chat"), [("sample", "failed"), ("a", "failed")])
         given_up, _, sent = sorted(self.stage.get("/notifiers/chat/executions")["executions"], key=lambda run: run["id"])
-        self.assertLess(instant(sent["scheduled_time"]) - instant(given_up["completed_at"]), HOUR_S / RETRY_SCALE - 1)
+        self.assertLess(instant(sent["scheduled_time"]) - instant(given_up["completed_at"]), HOUR_S - 1)
 
 
 if __name__ == "__main__":

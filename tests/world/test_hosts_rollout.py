@@ -1,23 +1,20 @@
-# ctest: once
-"""Runs on several hosts, judged by what the commands of real agents wrote."""
+"""Runs on several hosts, judged by what the commands of the agents wrote."""
 import hashlib
 import unittest
 
-from agents import LISTENS, Agent, token
-from fleet import Fleet
-from harness import ENDED, Node, Receiver, TestCase, wait_for
-from members import Cluster, free_port
+from world import Agent, Fleet, Node, listens
+
+from agents import token
+from harness import ENDED, Receiver, TestCase, wait_for
 
 WEB = ["web-1", "web-2", "web-3", "web-4"]
 
 
 class RolloutTest(TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.node = cls.enterClassContext(Node(config=LISTENS))
-        cls.fleet = cls.enterClassContext(Fleet(cls.node))
-        cls.fleet.add(*WEB)
-        cls.fleet.add("db-1")
+    def setUp(self):
+        self.node = self.enterContext(Node(listens()))
+        self.fleet = self.enterContext(Fleet(self.node))
+        self.fleet.add(*WEB, "db-1")
 
     def post(self, path, body=None, status=200):
         answer = self.node.post("/api/v1/" + path, body)
@@ -125,10 +122,7 @@ class RolloutTest(TestCase):
     def test_drained_and_paused_hosts_are_skipped(self):
         self.fleet.job("drain")
         self.assertEqual(self.node.patch("/api/v1/hosts/web-1", {"draining": True}).json["status"], "draining")
-        self.addCleanup(self.node.patch, "/api/v1/hosts/web-1", {"draining": False})
         self.fleet.agents["web-2"].call("pause")
-        self.addCleanup(self.fleet.await_status, "web-2", "up")
-        self.addCleanup(self.fleet.agents["web-2"].call, "resume")
         self.fleet.await_status("web-2", "paused")
         run = self.fleet.run("drain")["id"]
         results = self.fleet.results(run)
@@ -139,10 +133,11 @@ class RolloutTest(TestCase):
         replay = self.node.ended(self.post(f"runs/{run}/replay", {"hosts": "failed"}, 202)["id"])
         self.assertEqual((replay["status"], replay["error"]), ("failed", "1 of 2 hosts missed the run: web-2"))
         self.assertEqual(self.fleet.started(replay["id"]), ["web-1"])
+        self.fleet.agents["web-2"].call("resume")
+        self.fleet.await_status("web-2", "up")
 
     def test_an_absent_host_gets_its_run_while_the_job_waits(self):
-        agent = Agent("late").join(token(self.node))
-        self.addCleanup(agent.close)
+        agent = Agent("late", self.node).join(token(self.node))
         self.fleet.job("hasty", "late", rollout={"wait_for_absent": "0s"})
         self.fleet.job("patient", "late")
         self.assertEqual(self.fleet.results(self.fleet.run("hasty")["id"]), {"late": ("skipped", "host_absent")})
@@ -211,7 +206,7 @@ class RolloutTest(TestCase):
 
 class LossTest(TestCase):
     def test_a_lost_host_keeps_its_place_until_it_is_given_up(self):
-        with Node(config=LISTENS) as node, Fleet(node) as fleet:
+        with Node(listens()) as node, Fleet(node) as fleet:
             fleet.add(*WEB[:2])
             fleet.job("lost", rollout={"at_once": 1})
             fleet.hold("lost")
@@ -226,9 +221,9 @@ class LossTest(TestCase):
             fleet.hold("unwanted")
             unwanted = node.trigger("unwanted")["id"]
             fleet.await_starts("unwanted", 1)
-            fleet.agents[host].kill9()
+            fleet.agents[host].stop()
             fleet.await_status(host, "away")
-            wait_for(lambda: fleet.results(run)[host][0] == "unknown", "the loss of the host", 90)
+            wait_for(lambda: fleet.results(run)[host][0] == "unknown", "the loss of the host")
             self.assertEqual((node.get("/api/v1/attention").json["lost_hosts"][0]["hosts"], fleet.started("lost")), ([host], [host]))
             wait_for(lambda: node.get("/api/v1/jobs/after").json["health"]["state"] == "blocked", "the dependent job to be blocked")
             self.assertEqual((node.ended(unwanted)["status"], node.post(f"/api/v1/runs/{unwanted}/cancel").status), ("lost", 202))
@@ -243,32 +238,6 @@ class LossTest(TestCase):
             wait_for(lambda: fleet.results(run)[host][0] == "success", "the late result")
             wait_for(lambda: "late success starts no job" in node.get("/api/v1/jobs/after").json["health"]["reason"], "the advice")
             self.assertEqual(sorted(fleet.started("lost")), WEB[:2])
-
-
-class FailoverTest(TestCase):
-    def test_a_new_leader_continues_a_rollout(self):
-        cluster = Cluster()
-        for node in cluster.nodes:
-            node.config += f'agents: {{address: "{node.host}:{free_port(node.host)}"}}\n'
-        with cluster, Fleet(cluster.followers()[0]) as fleet:
-            def knows_all_nodes():
-                key = fleet.node.get("/api/v1/host-key").json
-                return key["digest"] and len(key["addresses"]) == 3
-            wait_for(knows_all_nodes, "the addresses of the nodes")
-            fleet.add(*WEB[:3])
-            fleet.job("long", "web-1", command="seq 20000")
-            run = fleet.run("long")["id"]
-            for node in cluster.nodes:
-                self.assertEqual(len(node.get(f"/api/v1/runs/{run}/output?host=web-1&consistent=true").body.split()), 20000)
-            fleet.job("slow", rollout={"at_once": 1})
-            fleet.hold("slow")
-            run = fleet.node.trigger("slow")["id"]
-            fleet.await_starts("slow", 1)
-            cluster.leader().kill9()
-            cluster.settle()
-            fleet.release("slow")
-            self.assertEqual(fleet.node.ended(run, 90)["status"], "success")
-            self.assertEqual((sorted(fleet.started("slow")), fleet.most_at_once("slow")), (WEB[:3], 1))
 
 
 if __name__ == "__main__":

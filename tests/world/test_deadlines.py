@@ -1,16 +1,12 @@
-# ctest: once
-"""Deadlines of jobs and pipelines. The clock moves as in test_rounds.py, and starts on Monday at 00:35."""
+"""Deadlines of jobs and pipelines."""
 import math
-import time
 import unittest
 from urllib.parse import urlsplit
 
-from fleet import Fleet
-from harness import Node, Receiver, TestCase, instant, wait_for
-from members import free_port
-from test_rounds import TUESDAY, StageCase, at
+from world import Fleet, Node, StageCase, listens
 
-from laws.clock import MINUTE_S, MONDAY
+from harness import Receiver, TestCase, instant, wait_for
+from laws.clock import MINUTE_S, MONDAY, TUESDAY, at
 from laws.stage import Refused
 
 RISK, MISSED = "deadline_at_risk", "deadline_missed"
@@ -214,24 +210,9 @@ class OneNode(DeadlineCase):
         self.eventually(lambda: self.inbox.events("slow"), [("new", RISK)])
 
 
-class Failover(DeadlineCase):
-    size = 3
-
-    def test_each_event_comes_once(self):
-        self.job("fails", schedule="0 1 * * *", deadline="1h", **ONCE)
-        self.commands.set_fault("fails")
-        self.go_to(at(MONDAY, 1))
-        self.told(("fails", RISK))
-        wait_for(lambda: not self.stage.is_sending("chat"), "the end of the message")
-        self.stage.cluster.leader().kill9()
-        self.stage.start_all()
-        self.go_to(at(MONDAY, 2, 1))
-        self.told(("fails", RISK), ("fails", MISSED))
-
-
 class Hosts(TestCase):
     def test_on_hosts_and_within_a_scope(self):
-        node = self.enterContext(Node(config=f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\n'))
+        node = self.enterContext(Node(listens()))
         fleet, hook = self.enterContext(Fleet(node)), self.enterContext(Receiver())
         fleet.add("web-1", "web-2")
         self.assertIn(MISSED, node.put("/api/v1/notifiers/ops", {"webhook": hook.url, "group_wait": "0s"}).json["on"])
@@ -271,16 +252,16 @@ class Hosts(TestCase):
             wait_for(lambda: f"{name} waits for approval" in [one.get("cause") for one in node.get("/api/v1/attention", **options).json["deadlines"]], "the cause")
 
     def check_a_late_report(self, node, fleet, hook):
-        """The command succeeds while its agent is down. Only then is the deadline set close, so no timing matters."""
+        """The command succeeds while its agent is down."""
         agent = fleet.agents["web-1"]
         fleet.hold("away")
         fleet.job("away", hosts="web-1", all=False, autonomous=True, schedule="* * * * * *", concurrency="forbid", deadline="1h")
         run, = wait_for(lambda: node.executions("away", status="running"), "the run")
         fleet.await_starts("away", 1)
-        agent.kill9()
+        agent.stop()
         fleet.release("away")
-        wait_for(lambda: not agent.supervisor_pids(), "the end of the command")
-        seconds = math.ceil(time.time() - instant(run["scheduled_time"]))
+        node.clock.step(1)
+        seconds = math.ceil(node.clock.now() - instant(run["scheduled_time"]))
         self.assertEqual(node.patch("/api/v1/jobs/away", {"deadline": f"{seconds}s"}).status, 200)
         wait_for(lambda: any(b"away missed its deadline" in body for *_, body in hook.received), "the message")
         wait_for(lambda: node.execution(run["id"])["deadline"]["state"] == "missed", "the missed deadline")

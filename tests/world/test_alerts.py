@@ -1,10 +1,10 @@
-# ctest: once
 """What a message contains, and how chronosctl shows a notifier that can't deliver. test_rounds.py has the cases in which a message is
 owed."""
 import json
 import unittest
 
-from ctl import CtlCase
+from world import CtlCase
+
 from harness import Receiver, wait_for
 
 PUBLIC_URL = "https://cron.example.org/chronos"
@@ -12,16 +12,16 @@ OUTPUT_LINES, OUTPUT_BYTES = 10, 1000  # MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MA
 
 
 class Alerts(CtlCase):
-    environment = {"CHRONOS_SERVER_PUBLIC_URL": PUBLIC_URL + "/", "CHRONOS_TEST_RETRY_SCALE": "50"}
+    environment = {"CHRONOS_SERVER_PUBLIC_URL": PUBLIC_URL + "/"}
 
     def setUp(self):
+        super().setUp()
         self.status = 200
         self.hook = Receiver(lambda path, nth: (self.status, {}, b""))
         self.addCleanup(self.hook.__exit__)
 
     def notifier(self, name, *flags):
         self.out("notifier", "set", name, "--webhook", f"{self.hook.url}/{name}", "--on", "failed", "--group-wait", "0s", *flags)
-        self.addCleanup(self.node.delete, f"/api/v1/notifiers/{name}")
 
     def fail_job(self, name, command):
         self.node.create(name=name, schedule="@manually", command=f"{command}; exit 3")

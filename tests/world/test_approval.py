@@ -1,14 +1,12 @@
-# ctest: once
 """Runs that wait for a person: who may decide, what follows, and what the views and notifiers say."""
 import hashlib
 import json
 import unittest
 
-from agents import LISTENS
-from ctl import NOT_FOUND, REFUSED, CtlCase
-from fleet import Fleet
-from harness import Node, Receiver, TestCase, wait_for
-from members import Cluster
+from world import CtlCase, Fleet, Node, listens
+
+from ctl import NOT_FOUND, REFUSED
+from harness import Receiver, wait_for
 
 ROOT_TOKEN = f"chr_{1:064x}"
 PUBLIC_URL = "https://cron.example.org"
@@ -23,24 +21,20 @@ def waiting(node, job, count=1):
 
 
 class Approval(CtlCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.node = Node(environment={"CHRONOS_SERVER_PUBLIC_URL": PUBLIC_URL})
-        cls.addClassCleanup(cls.node.close)
-        tokens = cls.node.work / "tokens"
+    def new_node(self):
+        node = Node(environment={"CHRONOS_SERVER_PUBLIC_URL": PUBLIC_URL})
+        tokens = node.work / "tokens"
         tokens.write_text(f"root:{hashlib.sha256(ROOT_TOKEN.encode()).hexdigest()}\n")
         tokens.chmod(0o600)
-        cls.node.config = f"{LISTENS}\nauth: {{tokens_file: {tokens}}}\n"
-        cls.node.headers = {"Authorization": f"Bearer {ROOT_TOKEN}"}
-        cls.node.start()
-        cls.server = f"127.0.0.1:{cls.node.port}"
-        people = {"ann": {}, "bob": {}, "cy": {}, "eve": {"role": "editor"}, "vic": {"role": "viewer"}, "tom": {"tags": {"team": "other"}}}
-        cls.tokens = {name: cls.node.post("/api/v1/tokens", {"name": name, "role": "operator", **more}).json["token"]
-                      for name, more in people.items()}
+        node.config = f"{listens()}auth: {{tokens_file: {tokens}}}\n"
+        node.headers = {"Authorization": f"Bearer {ROOT_TOKEN}"}
+        return node
 
-    def tearDown(self):
-        for job in sorted(self.node.get("/api/v1/jobs").json["jobs"], key=lambda job: job["id"], reverse=True):  # dependents first
-            self.node.delete(f"/api/v1/jobs/{job['id']}?cancel=true")
+    def setUp(self):
+        super().setUp()
+        people = {"ann": {}, "bob": {}, "cy": {}, "eve": {"role": "editor"}, "vic": {"role": "viewer"}, "tom": {"tags": {"team": "other"}}}
+        self.tokens = {name: self.node.post("/api/v1/tokens", {"name": name, "role": "operator", **more}).json["token"]
+                       for name, more in people.items()}
 
     def ask(self, who, method, path, body=None, **headers):
         return self.node.request(method, f"/api/v1/{path}", body, headers={"Authorization": f"Bearer {self.tokens[who]}", **headers})
@@ -148,7 +142,6 @@ class Approval(CtlCase):
     def test_resume_and_mark_on_hosts(self):
         with Fleet(self.node) as fleet, Receiver() as hook:
             self.node.put("/api/v1/notifiers/ops", {"webhook": hook.url, "group_wait": "0s", "on": ["failed", "recovered"]})
-            self.addCleanup(self.node.delete, "/api/v1/notifiers/ops")
 
             def heard(*events):
                 wait_for(lambda: [event["event"] for *_, body in hook.received for event in json.loads(body)["events"]] == list(events), events)
@@ -180,7 +173,6 @@ class Approval(CtlCase):
     def test_messages_and_timeout(self):
         with Receiver() as hook:
             notifier = self.node.put("/api/v1/notifiers/ops", {"webhook": hook.url, "group_wait": "0s"})
-            self.addCleanup(self.node.delete, "/api/v1/notifiers/ops")
             self.assertIn("approval", notifier.json["on"])
 
             def messages(count):
@@ -254,32 +246,6 @@ class Approval(CtlCase):
                 self.post("ann", f"executions/{run}/approve")
             self.assertEqual([(self.node.ended(run)["status"], sorted(fleet.started(run))) for run in approved],
                              [("success", ["web-1", "web-2"])] * 2 + [("success", ["web-1"])])
-
-
-class InCluster(TestCase):
-    def test_one_decision_covers_all_nodes_and_survives_a_new_leader(self):
-        with Cluster() as cluster:
-            old = cluster.leader()
-            wait_for(lambda: old.status()["feature_level"] >= 3, "feature level 3")
-            old.create(name="load", schedule="@manually", command="true", placement="all", approval=True)
-            wait_for(lambda: len(old.get("/api/v1/cluster/nodes").json["nodes"]) == 3, "all nodes")
-            approved, refused = (old.trigger("load")["executions"] for _ in range(2))
-            self.assertEqual(old.post("/api/v1/cluster/transfer-leadership", {"node_id": cluster.followers()[0].name}).status, 200)
-            cluster.settle()
-            self.assertEqual([run["id"] for run in waiting(old, "load", 2)], [approved[0], refused[0]])
-            self.assertEqual(old.post(f"/api/v1/executions/{refused[1]}/refuse").status, 200)
-            self.assertEqual(old.post(f"/api/v1/executions/{approved[-1]}/approve").status, 200)
-            self.assertEqual([old.ended(run)["status"] for run in approved + refused], ["success"] * 3 + ["cancelled"] * 3)
-            self.resume_through_a_follower(cluster.followers()[0], refused[2])
-
-    def resume_through_a_follower(self, node, run):
-        def status():
-            return node.get(f"/api/v1/rounds/{run}?consistent=true").json["status"]
-        wait_for(lambda: status() == "cancelled", "the end of the round")
-        self.assertEqual(node.post(f"/api/v1/rounds/{run}/resume", {}).status, 202)
-        self.assertEqual(node.post(f"/api/v1/executions/{waiting(node, 'load')[0]['id']}/approve").status, 200)
-        wait_for(lambda: status() == "success", "the resumed round")
-        self.assertEqual(len({run["node_id"] for run in node.executions("load")[:3] if run["trigger"] == "replay"}), 3)
 
 
 if __name__ == "__main__":

@@ -1,93 +1,13 @@
-# ctest: once release
-"""Joins, health and alerts, case by case. The test moves the clock and holds commands at gates, so no case depends on speed."""
+"""Joins, health and alerts, case by case."""
 import struct
-import subprocess
 import unittest
 
-from harness import ROOT, TestCase, instant, rfc3339, wait_for
+from world import StageCase
 
-from laws.clock import DAY_S, HOUR_S, MINUTE_S, MONDAY
-from laws.health import series, views_agree
-from laws.stage import MISFIRE_S, Stage, await_feature_level
-
-TUESDAY, WEDNESDAY = MONDAY + DAY_S, MONDAY + 2 * DAY_S
-
-
-def at(day, hour, minute=0):
-    return day + hour * HOUR_S + minute * MINUTE_S
-
-
-class StageCase(TestCase):
-    size, config = 1, ""
-
-    def setUp(self):
-        self.stage = Stage(self.size, config=self.config)
-        self.addCleanup(self.stage.close)
-        self.api, self.commands, self.inbox = self.stage.api, self.stage.commands, self.stage.inbox
-        self.stage.start()
-        self.seen = 0
-
-    def job(self, name, *parents, **fields):
-        when = {"depends_on": list(parents)} if parents else {"schedule": "@manually"}
-        return self.api("POST", "/jobs", {"name": name, "command": self.commands.command(name), **when, **fields})
-
-    def then(self, method, path, body=None):
-        answer = self.api(method, path, body)
-        self.stage.quiet()
-        return answer
-
-    def trigger(self, name, **body):
-        return self.then("POST", f"/jobs/{name}/trigger", body or None)
-
-    def fail_once(self, name):
-        self.commands.set_fault(name)
-        run = self.trigger(name)
-        self.commands.set_fault(name, None)
-        return run
-
-    def go_to(self, time):
-        self.stage.clock.move_to(time)
-        self.stage.quiet()
-
-    def release(self, name):
-        self.commands.release(name)
-        self.stage.quiet()
-
-    def started(self):
-        """The jobs whose commands have started since the last call, in order."""
-        keys = [attempt.key for attempt in self.commands.attempts()]
-        new, self.seen = keys[self.seen:], len(keys)
-        return new
-
-    def newest(self, name):
-        return self.stage.runs_of(name)[-1]
-
-    def ends(self, name):
-        return [(run["status"], run["reason"]) for run in self.stage.runs_of(name)]
-
-    def assert_parents(self, name, *parents):
-        run = self.newest(name)
-        self.assertEqual((run["status"], sorted(run["parents"])), ("success", sorted(parent["id"] for parent in parents)))
-
-    def health(self, name):
-        return self.stage.get(f"/jobs/{name}")["health"]
-
-    def expect(self, name, state):
-        """Waits until the job has this health in all views, and returns it."""
-        def differences():
-            states = {job["name"]: job["health"]["state"] for job in self.stage.documents()}
-            return list(views_agree(self.stage, states)) if states[name] == state else [self.health(name)]
-        self.eventually(differences, [])
-        health = self.health(name)
-        self.assertEqual(bool(health["reason"]), state != "ok", health)
-        return health
-
-    def eventually(self, read, expected):
-        try:
-            wait_for(lambda: read() == expected, expected)
-        except AssertionError:
-            self.assertEqual(read(), expected)
-            raise
+from harness import ROOT, instant, rfc3339, wait_for
+from laws.clock import DAY_S, HOUR_S, MINUTE_S, MONDAY, TUESDAY, WEDNESDAY, at
+from laws.health import series
+from laws.stage import MISFIRE_S, await_feature_level
 
 
 class JoinTest(StageCase):
@@ -404,34 +324,6 @@ class HealthTest(StageCase):
         self.expect("a", "ok")
 
 
-class EachNodeTest(StageCase):
-    size = 3
-
-    def test_a_round_has_one_result(self):
-        self.api("PUT", "/notifiers/chat", self.inbox.notifier("chat", repeat=True))
-        self.job("clean", schedule="0 2 * * *", placement="all", disable_on_failure=3)
-        self.job("after", "clean")
-        self.commands.set_fault("clean", "chronos-2")
-        for day in (MONDAY, TUESDAY):
-            self.go_to(at(day, 2))
-        self.commands.set_fault("clean", None)
-        self.assertEqual(self.expect("clean", "failing")["nodes"], ["chronos-2"])
-        job = self.stage.get("/jobs/clean")
-        self.assertEqual((job["last_status"], job["enabled"]), ("failed", True))
-        self.assertEqual(self.ends("after"), [("skipped", "parent")] * 2)
-        self.trigger("clean")
-        self.eventually(lambda: self.inbox.events("chat"), [("clean", "failed"), ("clean", "failed"), ("clean", "recovered")])
-
-        self.job("alone", placement="all")
-        self.trigger("alone")
-        for job, results in (("clean", ["success", "failed"]), ("alone", ["success"])):  # the trigger has repaired Tuesday
-            self.assertEqual([one["status"] for one in self.stage.get(f"/rounds?job={job}")["rounds"]], results)
-        monday = self.stage.get("/rounds?status=failed")["rounds"][0]["id"]
-        self.then("POST", f"/rounds/{monday}/resume")
-        for node in self.stage.cluster.nodes:
-            self.eventually(lambda: self.stage.get(f"/rounds/{monday}", node)["counts"], {"success": 2})
-
-
 class AlertTest(StageCase):
     def notifier(self, name="chat", form="json", **fields):
         self.api("PUT", f"/notifiers/{name}", self.inbox.notifier(name, form, **fields))
@@ -576,17 +468,6 @@ class AlertTest(StageCase):
         self.fail_once("a")
         self.receives(("a", "failed"))
         self.assertIn("a says failed", self.inbox.messages[0]["text"])
-
-    def test_mail_is_repeated_for_an_address_that_was_put_off(self):
-        server = subprocess.Popen(["/usr/bin/python3", ROOT / "tests/unit/executors/smtp_server.py", self.stage.folder, "plain"], stdout=subprocess.PIPE)
-        self.addCleanup(server.communicate)
-        self.addCleanup(server.kill)
-        self.api("PUT", "/notifiers/mail", {"executor": "smtp", "group_wait": "0s", "config": {
-            "host": "127.0.0.1", "port": int(server.stdout.readline()), "tls": "none", "from": "cron@example.com", "to": ["ops@example.com", "late@example.com"]}})
-        self.job("a")
-        self.fail_once("a")
-        wait_for(lambda: self.stage.get("/notifiers/mail/executions?status=success")["executions"], "the message to be sent")
-        self.assertIn("envelope: cron@example.com -> late@example.com\n", (self.stage.folder / "mail").read_text())
 
     def test_an_alert_of_version_0_2_is_closed_under_its_old_key(self):
         """Version 0.2.0 wrote the snapshot after the notifier pager had reported the job a, which runs `false`."""

@@ -1,0 +1,56 @@
+# A node and its agents in one process, on simulated time. See README.md.
+if(CHRONOS_SANITIZE)
+  return() # sanitizers replace the same functions of libc
+endif()
+set(world ${PROJECT_BINARY_DIR}/world)
+set(plugins ${world}/lib/chronos/plugins)
+
+# A library of its own: its functions come before those of libc, also for libraries and plugins.
+add_library(world_threads SHARED ../power/threads.c)
+target_include_directories(world_threads PUBLIC ../power)
+target_link_libraries(world_threads PRIVATE chronos_flags)
+target_compile_options(world_threads PRIVATE -U_FORTIFY_SOURCE -fvisibility=default)
+
+set(node_main ${PROJECT_SOURCE_DIR}/core/daemon/main.c)
+set(agent_main ${PROJECT_SOURCE_DIR}/core/agent/main.c)
+set_source_files_properties(${node_main} PROPERTIES COMPILE_OPTIONS "-Dmain=node_main;-Wno-missing-prototypes")
+set_source_files_properties(${agent_main} PROPERTIES COMPILE_OPTIONS "-Dmain=agent_main;-Wno-missing-prototypes;-fvisibility=default")
+# The agent is a library with its own copy of each module, as it is a program of its own.
+add_library(world_agent SHARED agent_threads.c ${agent_main})
+target_compile_definitions(world_agent PRIVATE WORLD_PLUGINS="${plugins}")
+target_link_libraries(world_agent PRIVATE chronos_flags chronos_agent)
+target_link_options(world_agent PRIVATE -Wl,--wrap=uplink_dial -Wl,--wrap=supervisor_start -Wl,--wrap=setup_make)
+add_executable(chronos-world main.c ${node_main})
+target_link_libraries(chronos-world PRIVATE chronos_flags world_threads world_agent chronos_daemon)
+target_link_options(chronos-world PRIVATE -Wl,--wrap=clock_watch_open -Wl,--wrap=clock_watch_take)
+set_target_properties(chronos-world PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${world}/bin)
+
+set(shell ${PROJECT_SOURCE_DIR}/plugins/executor_shell)
+file(GLOB shell_sources CONFIGURE_DEPENDS ${shell}/*.c ${shell}/common/*.c)
+list(REMOVE_ITEM shell_sources ${shell}/supervisor.c)
+add_library(world_shell MODULE shell_supervisor.c ${shell_sources} ${shell}/../run_outputs.c)
+set_source_files_properties(shell_supervisor.c PROPERTIES INCLUDE_DIRECTORIES ${shell}
+  COMPILE_DEFINITIONS WORLD_COMMANDS="${world}/commands")
+target_link_libraries(world_shell PRIVATE chronos_flags chronos_sdk world_threads ${CMAKE_DL_LIBS})
+target_link_options(world_shell PRIVATE -Wl,--version-script=${PROJECT_SOURCE_DIR}/sdk/cmake/plugin.map -Wl,-z,nodelete)
+set_target_properties(world_shell PROPERTIES PREFIX "" OUTPUT_NAME executor_shell LIBRARY_OUTPUT_DIRECTORY ${plugins})
+
+add_executable(world_wait command_wait.c)
+target_link_libraries(world_wait PRIVATE chronos_flags)
+set_target_properties(world_wait PROPERTIES OUTPUT_NAME sleep RUNTIME_OUTPUT_DIRECTORY ${world}/commands)
+file(MAKE_DIRECTORY ${world}/commands)
+file(CREATE_LINK sleep ${world}/commands/flock SYMBOLIC)
+
+add_custom_target(world ALL COMMENT ""
+  COMMAND cp -au $<TARGET_FILE:storage_lmdb> $<TARGET_FILE:storage_sqlite> $<TARGET_FILE:executor_http> $<TARGET_FILE:executor_smtp> ${plugins})
+add_dependencies(world chronos-world world_shell world_wait storage_lmdb storage_sqlite executor_http executor_smtp chronos-openapi
+  chronosctl-stepped)
+
+file(GLOB files CONFIGURE_DEPENDS test_*.py)
+foreach(file ${files})
+  get_filename_component(name ${file} NAME_WE)
+  string(REPLACE "test_" "world." name ${name})
+  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${file})
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES}
+    ENVIRONMENT CHRONOS_BUILD=${PROJECT_BINARY_DIR})
+endforeach()

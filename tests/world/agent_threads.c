@@ -1,0 +1,122 @@
+/* An agent starts a network process and supervisors. Here their real code runs in threads. */
+#include <pthread.h>
+#include <semaphore.h>
+#include <stdlib.h>
+
+#include "agent/supervisor/setup.h"
+#include "agent/supervisor/supervise.h"
+#include "agent/uplink.h"
+
+#include "agent/network.c" /* for serve() */
+
+static void start_thread(void *(*run)(void *arg), void *arg)
+{
+    pthread_t thread;
+    if (arg == NULL || pthread_create(&thread, NULL, run, arg) != 0 || pthread_detach(thread) != 0)
+        abort();
+}
+
+/* --- links --- */
+
+struct link_thread {
+    struct network_order order;
+    int fds[2];
+};
+
+static void *run_link(void *arg)
+{
+    struct link_thread *link = arg;
+    struct network network = {0};
+    serve(&network, &link->order, link->fds, NULL);
+    link_session_free(network.session);
+    link_context_free(network.context);
+    free(link);
+    return NULL;
+}
+
+enum status __wrap_uplink_dial(struct uplink *uplink, const struct uplink_call *call, struct error *err);
+enum status __wrap_uplink_dial(struct uplink *uplink, const struct uplink_call *call, struct error *err)
+{
+    int node = -1, pair[2];
+    uplink_close(uplink);
+    if (call->target[0] == '/' && dial_unix(call->target, &node, err) != STATUS_OK)
+        return err->code = STATUS_IO;
+    struct link_thread *link = malloc(sizeof *link);
+    if (link == NULL || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pair) != 0)
+        abort();
+    *link = (struct link_thread){
+        {.has_pin = call->has_pin, .connect_ms = call->connect_ms, .handshake_ms = call->handshake_ms},
+        {pair[1], node}};
+    TEXT_COPY(link->order.target, call->target);
+    memcpy(link->order.seed, call->identity->seed, sizeof link->order.seed);
+    memcpy(link->order.pin, call->identity->pin, sizeof link->order.pin);
+    uplink->fd = pair[0];
+    start_thread(run_link, link);
+    return STATUS_OK;
+}
+
+/* --- supervisors --- */
+
+/* A process would have its copies from fork(). The rest of `host` is the keeper's, which waits until it was read. */
+struct supervisor_thread {
+    struct supervision supervision;
+    struct supervisor_host host;
+    struct run_assignment assignment;
+    struct buffer encoded;
+    char name[256];
+    sem_t has_read_host;
+};
+static _Thread_local struct supervisor_thread *own;
+
+enum status __real_setup_make(const struct supervisor_host *host, const struct run_assignment *assignment,
+                              struct setup *ret, struct error *err);
+enum status __wrap_setup_make(const struct supervisor_host *host, const struct run_assignment *assignment,
+                              struct setup *ret, struct error *err);
+/* It empties the environment, which the node shares here. */
+enum status __wrap_setup_make(const struct supervisor_host *host, const struct run_assignment *assignment,
+                              struct setup *ret, struct error *err)
+{
+    char **const environment = environ;
+    const enum status status = __real_setup_make(host, assignment, ret, err);
+    environ = environment;
+    (void)sem_post(&own->has_read_host);
+    return status;
+}
+
+static void *run_supervisor(void *arg)
+{
+    own = arg;
+    supervise(&own->supervision);
+    (void)sem_post(&own->has_read_host); /* it may have ended before setup_make */
+    buffer_deinit(&own->encoded);
+    return NULL;
+}
+
+enum status __wrap_supervisor_start(struct supervisor_slot slot, const struct supervisor_host *host,
+                                    const struct run_assignment *assignment, int64_t lease_until_ms, int *ret_watch,
+                                    struct error *err);
+enum status __wrap_supervisor_start(struct supervisor_slot slot, const struct supervisor_host *host,
+                                    const struct run_assignment *assignment, int64_t lease_until_ms, int *ret_watch,
+                                    struct error *err)
+{
+    struct slot_files files;
+    if (slot_open(slot, &files, err) != STATUS_OK)
+        return err->code;
+    struct supervisor_thread *thread = calloc(1, sizeof *thread);
+    if (thread == NULL)
+        abort();
+    buffer_init(&thread->encoded, RUN_ASSIGNMENT_MAX);
+    run_assignment_encode(assignment, &thread->encoded);
+    if (run_assignment_decode(buffer_bytes(&thread->encoded), &thread->assignment, err) != STATUS_OK)
+        abort();
+    thread->host = *host;
+    TEXT_COPY(thread->name, host->name);
+    thread->host.name = thread->name;
+    thread->host.plugin_directory = WORLD_PLUGINS;
+    thread->supervision = (struct supervision){&thread->host, &thread->assignment, lease_until_ms, files};
+    (void)sem_init(&thread->has_read_host, 0, 0);
+    *ret_watch = supervisor_watch(slot);
+    start_thread(run_supervisor, thread);
+    (void)sem_wait(&thread->has_read_host);
+    return STATUS_OK;
+}
