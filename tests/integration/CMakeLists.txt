@@ -73,7 +73,8 @@ endforeach()
 
 # What the tests of this folder run.
 add_custom_target(programs)
-add_dependencies(programs chronos chronosctl chronos-agent chronos_plugin_check chronos-openapi chronos-swarm chronos-write-snapshot stepped)
+add_dependencies(programs chronos chronosctl chronos-agent chronos_plugin_check chronos-openapi chronos-swarm chronos-write-snapshot stepped
+  abi_fixtures)
 
 # Writes the input of test_store_check.py.
 add_executable(chronos-write-snapshot write_snapshot.c)

@@ -3,12 +3,13 @@ import unittest
 
 from world import START, Fleet, Node, listens
 
-from harness import TestCase, instant, wait_for
+from harness import TestCase, instant, rfc3339, wait_for
 from laws.clock import MINUTE_S
 
 
 def outage(concurrency, command_s):
-    """A job of each minute; the node is down from 00:37:30 to 00:42:30. Returns the runs until 00:44:30, and the starts on the host."""
+    """A job of each minute; the node is down from 00:37:30 to 00:42:30. Returns its runs, the result of `explain` for each due time, and
+    the minutes at which the command started."""
     with Node(listens()) as node, Fleet(node) as fleet:
         fleet.add("web-1")
         starts = fleet.folder / "starts"
@@ -20,7 +21,8 @@ def outage(concurrency, command_s):
         node.start()
         node.clock.step(5 * MINUTE_S)
         wait_for(lambda: all(run["completed_at"] for run in node.executions("job")), "all runs to end")
-        return sorted(node.executions("job"), key=lambda run: run["scheduled_time"]), [minute(time) for time in starts.read_text().split()]
+        explained = [node.get(f"/api/v1/jobs/job/explain?at={rfc3339(START + number * MINUTE_S)}").json["answers"][0] for number in range(1, 10)]
+        return node.executions("job"), explained, [minute(time) for time in starts.read_text().split()]
 
 
 def minute(time):
@@ -28,19 +30,20 @@ def minute(time):
 
 
 class Outage(TestCase):
-    def check(self, concurrency, statuses, started):
-        runs, starts = outage(concurrency, command_s=90)
-        self.assertEqual([(minute(run["scheduled_time"]), run["status"]) for run in runs], list(enumerate(statuses, 1)))
-        self.assertEqual(starts, started)
-
     def test_allow(self):
-        self.check("allow", ["success"] * 9, list(range(1, 10)))
+        runs, explained, starts = outage("allow", command_s=90)
+        self.assertEqual(([run["status"] for run in runs], starts), (["success"] * 9, list(range(1, 10))))
+        self.assertEqual([answer["result"] for answer in explained], ["ran"] * 9)
 
     def test_forbid(self):
-        self.check("forbid", ["success", "skipped"] * 4 + ["success"], [1, 3, 5, 7, 9])
+        _, explained, starts = outage("forbid", command_s=90)
+        self.assertEqual(starts, [1, 3, 5, 7, 9])
+        self.assertEqual([answer["result"] for answer in explained], ["ran", "skipped"] * 4 + ["ran"], explained)
 
     def test_replace(self):
-        self.check("replace", ["cancelled"] * 8 + ["success"], list(range(1, 10)))
+        runs, _, starts = outage("replace", command_s=90)
+        self.assertEqual((starts, runs[0]["status"]), (list(range(1, 10)), "success"))
+        self.assertEqual([(run["status"], run["reason"]) for run in runs[1:]], [("cancelled", "replaced")] * 8)
 
     def test_the_same_seed_gives_the_same_ids_and_times(self):
         self.assertEqual(outage("forbid", command_s=70), outage("forbid", command_s=70))
