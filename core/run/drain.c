@@ -183,7 +183,7 @@ void runner_drain(struct runner *runner, int64_t timeout_ms, void (*withdrawn)(v
     /* Before runs are given back, so that the leader does not assign them to this node again. */
     runner->announce_wanted = true;
     announce(runner);
-    if (!runner->has_lease)
+    if (!lease_is_held(runner))
         starts_walk(runner); /* gives back the runs that waited for a lease */
     instances_release_queues(runner, REASON_SHUTDOWN);
     detach_all(runner, REASON_SHUTDOWN);

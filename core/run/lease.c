@@ -13,6 +13,11 @@ static int64_t ends_ms(const struct runner *runner)
     return runner->lease_until_ms - grace_of(runner, REASON_NODE_LOSS) - LEASE_MARGIN_MS;
 }
 
+bool lease_is_held(const struct runner *runner)
+{
+    return runner->has_lease && (runner->config.lease_ms == 0 || ends_ms(runner) > runner_now_ms(runner));
+}
+
 static void arm(struct runner *runner)
 {
     if (runner->handles == NULL)
@@ -69,7 +74,7 @@ void on_lease_end(uv_timer_t *timer)
 void lease_granted(void *arg, int64_t until_ms)
 {
     struct runner *runner = arg;
-    bool had = runner->has_lease;
+    bool had = lease_is_held(runner);
     if (runner->stage >= RUNNER_FLUSHING)
         return;
     if (until_ms > runner->lease_until_ms ||

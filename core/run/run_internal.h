@@ -153,6 +153,8 @@ void starts_walk(struct runner *runner);                               /* checks
 void starts_reload(void *arg);                                         /* a snapshot has replaced the state */
 
 /* lease.c */
+/* Whether a run may start. It reads the clock, because after a pause of the process the timer has not fired yet. */
+bool lease_is_held(const struct runner *runner);
 void lease_granted(void *arg, int64_t until_ms);
 void lease_session_over(void *arg);
 void on_lease_end(uv_timer_t *timer);

@@ -144,7 +144,7 @@ void starts_follow(struct runner *runner, const struct open_run *run)
         attempt_cancel(runner, attempt, run->cancel);
     else if (attempt != NULL && run->phase == PHASE_ASSIGNED && reason_is_recall(run->reason))
         deferred_recall(runner, attempt, run->reason);
-    else if (ours && attempt == NULL && is_to_begin(run) && (runner->has_lease || runner->stage != RUNNER_OPEN))
+    else if (ours && attempt == NULL && is_to_begin(run) && (lease_is_held(runner) || runner->stage != RUNNER_OPEN))
         begin(runner, run); /* giving it back needs no lease */
     if (attempt != NULL && attempt->detaching != NULL)
         detach_row_changed(runner, attempt, run);

@@ -106,6 +106,23 @@ static void test_runs_end_before_it_does(void **state)
     assert_false(journal_has(node, "job=succeed"));
 }
 
+/* After a pause of the process, the loop can apply an assignment before it fires the timer. */
+static void test_nothing_starts_between_its_end_and_the_timer(void **state)
+{
+    struct node *node = &((struct fixture *)*state)->node;
+    grant(node, 100 * LEASE_MS);
+    clock_shift_ms += 100 * LEASE_MS;
+    struct id run = start(node, "succeed");
+    struct id other = start(node, "fail"); /* the loop has run many times since */
+    assert_true(node->runner->has_lease);
+    assert_true(run_in_phase(node, &run, PHASE_ASSIGNED) && run_in_phase(node, &other, PHASE_ASSIGNED));
+    assert_int_equal(node->runner->active, 0);
+    assert_false(journal_has(node, "job="));
+    grant(node, LEASE_MS);
+    node_wait(node, run_ended(node, &run) && run_ended(node, &other));
+    assert_int_equal(run_outcome(node, &run), RUN_SUCCESS);
+}
+
 /* The clocks of loop and runner differ, so a timer may fire slightly early. */
 static void test_a_timer_that_fires_early(void **state)
 {
@@ -270,6 +287,7 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {TEST(test_nothing_starts_without_one),
                                        TEST(test_runs_end_before_it_does),
+                                       TEST(test_nothing_starts_between_its_end_and_the_timer),
                                        TEST(test_a_timer_that_fires_early),
                                        TEST(test_from_for_ever_to_an_end),
                                        TEST(test_from_for_ever_to_what_is_over),
