@@ -140,8 +140,10 @@ def measure(build: Path, prefix: str) -> dict[Branch, bool]:
     if len(built) < len(objects):
         print(f"Not counted: {len(objects) - len(built)} of {len(objects)} object files are not built.")
     taken: dict[Branch, bool] = defaultdict(bool)
+    empty = build / "empty.proftext"
+    empty.write_text("# no counters\n")
     # llvm-cov leaves out a function if only another one of that name has run, such as a test's stub. Without counters it lists them all.
-    for function in export(build, [Path(os.devnull)], built) + export(build, profiles, built):
+    for function in export(build, [empty], built) + export(build, profiles, built):
         for branch, is_taken in branches_of(function):
             if branch.spans[0].path.startswith(prefix):
                 taken[branch] |= is_taken  # a function in a header has a copy in each object file
