@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
-#include <time.h>
 #include <unistd.h>
+
+#include "base/system_clock.h"
+#include "stepped.h"
 
 static const char usage[] =
     "Usage: chronos-swarm --token TOKEN | --socket PATH [OPTION]...\n"
@@ -45,9 +47,7 @@ static bool has_token, have_joined;
 
 int64_t swarm_now_ms(void)
 {
-    struct timespec now;
-    (void)clock_gettime(CLOCK_BOOTTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return clock_boot_ms();
 }
 
 static _Noreturn void fail(const char *text)
@@ -205,7 +205,7 @@ static bool print_counts(void)
 #define COUNT(name) (void)printf(",\"" #name "\":%llu", (unsigned long long)c->name)
     (void)printf("{\"event\":\"counts\"");
     COUNT(up), COUNT(links), COUNT(resumed), COUNT(assigned), COUNT(acknowledged), COUNT(cancelled);
-    COUNT(refused), COUNT(closed), COUNT(flooded);
+    COUNT(refused), COUNT(closed), COUNT(flooded), COUNT(leases);
     COUNT(jobs), COUNT(drops), COUNT(forgotten), COUNT(kept), COUNT(results), COUNT(pieces);
     (void)puts("}");
     return false;
@@ -228,6 +228,8 @@ static bool turn(void)
     int64_t wait_ms = call_ms < timer_ms ? call_ms : timer_ms;
     if (print_counts() && wait_ms > PRINT_EVERY_MS)
         wait_ms = PRINT_EVERY_MS;
+    if (wait_ms > STEPPED_LOOK_MS && getenv("STEPPED_CLOCK") != NULL)
+        wait_ms = STEPPED_LOOK_MS;
     (void)fflush(stdout);
     int count = epoll_wait(swarm.epoll_fd, events, sizeof events / sizeof *events, wait_ms > 0 ? (int)wait_ms : 0);
     for (int i = 0; i < count; i++)

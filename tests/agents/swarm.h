@@ -40,7 +40,7 @@ struct swarm {
     struct heap calls;
     struct random random;
     struct swarm_counts {
-        uint64_t up, links, resumed, assigned, acknowledged, cancelled, refused, closed, flooded;
+        uint64_t up, links, resumed, assigned, acknowledged, cancelled, refused, closed, flooded, leases;
         uint64_t jobs, drops, forgotten, kept, results, pieces;
     } counts;
 };

@@ -269,6 +269,7 @@ void swarm_copies_flood(struct swarm *swarm, struct swarm_host *host, uint64_t n
         swarm->edition++;
         offer_inventory(swarm, host);
     } else if (swarm->flood == LINK_RANGE) {
+        host->unanswered++;
         link_encode(LINK_RANGE, &(struct link_range){said.job, (uint32_t)number, 1000, 2000, 2, .outcome = RUN_SUCCESS},
                     &host->plain);
     } else {

@@ -236,6 +236,7 @@ static void on_lease(struct swarm *swarm, struct swarm_host *host, const struct 
     for (size_t i = 0; i < count; i++)
         if (held[i].is_movable)
             next_ms = LINK_BEAT_LEASED_MS;
+    swarm->counts.leases++;
     host->heard_ms = swarm_now_ms();
     wake_in(swarm, host, next_ms);
 }

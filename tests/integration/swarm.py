@@ -8,16 +8,16 @@ from harness import BUILD, DEADLINE_S, wait_for
 
 
 class Swarm:
-    """Each option is a flag of the program: Swarm(token, hosts=3, exit_code=1, hold=True)."""
+    """Each option is a flag of the program: Swarm(token, hosts=3, exit_code=1, hold=True). `clock`: see clock.py."""
 
-    def __init__(self, token, verbose=True, **options):
+    def __init__(self, token, verbose=True, clock=None, **options):
         line = [str(BUILD / "tests" / "chronos-swarm")]
         for name, value in {"token": token, "verbose": verbose, **options}.items():
             flag = "--" + name.replace("_", "-")
             line += [] if value is None or value is False else [flag] if value is True else [flag, str(value)]
         self.counts, self.events = {}, []
-        self.process = subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
-                                        env={k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")})
+        environment = {k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")} | (clock.environment if clock else {})
+        self.process = subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
 

@@ -11,6 +11,7 @@ import unittest
 from contextlib import ExitStack
 from pathlib import Path
 
+from clock import Clock
 from harness import Node, TestCase, wait_for
 from members import Cluster, Member
 from swarm import Swarm
@@ -82,12 +83,12 @@ class OneNode(TestCase):
             self.assertEqual(self.node.log().count("hosts join"), proposed)
 
     def test_an_expired_token_admits_nobody(self):
-        word = token(self.node, "late", expires_in="1s")
-        ends = time.time() + 1.1
-        wait_for(lambda: time.time() > ends, "the token to expire")
-        with Swarm(word, prefix="late-", once=True) as swarm:
-            self.assertIn("expired", swarm.event("refusal", code="token")["text"])
-        self.assertEqual(self.node.get("/api/v1/hosts/late-1").status, 404)
+        with Clock() as clock, Node(config=LISTENS, clock=clock) as node:
+            word = token(node, "late", expires_in="1h")
+            clock.step(3600)
+            with Swarm(word, prefix="late-", once=True) as swarm:
+                self.assertIn("expired", swarm.event("refusal", code="token")["text"])
+            self.assertEqual(node.get("/api/v1/hosts/late-1").status, 404)
 
     def test_a_stopped_agent_is_absent_for_new_runs_and_keeps_the_others(self):
         word = token(self.node, "stop")
@@ -112,7 +113,7 @@ class OneNode(TestCase):
         with Swarm(word, prefix="crash-", once=True) as before:
             before.reach(up=1).order("deaf")
             with Swarm(word, prefix="crash-", joined=True, boot="other") as after:
-                after.reach(20, up=1).event("refusal", code="duplicate")
+                after.reach(up=1).event("refusal", code="duplicate")
 
     def test_a_run_that_was_assigned_during_a_quick_reboot_is_not_lost(self):
         word = token(self.node, "quick")

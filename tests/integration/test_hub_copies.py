@@ -13,6 +13,8 @@ from test_hub import LISTENS, log_index, run_on, token
 
 NEVER = "0 0 29 2 *"
 KEYS_LOADED = "keys of secret variables reloaded"
+CHANGES_BURST = 20  # HUB_CHANGES_BURST
+WRITES, FLOOD = 100, 3000
 
 
 class Copies(TestCase):
@@ -163,15 +165,16 @@ class Copies(TestCase):
             self.assertEqual(self.node.executions("real"), [])
 
     def test_a_host_that_drops_each_copy_cannot_fill_the_log(self):
-        begin = time.monotonic()
         with self.swarm("again") as swarm, self.swarm("other"):
             self.job("again")
             swarm.order("give back\ninvent 1")
             wait_for(lambda: self.node.get("/api/v1/host-jobs?host=again-1&stage=unknown").json["copies"], "the swarm to obey")
             self.node.patch("/api/v1/jobs/again", {"timeout": "5m"})
-            swarm.reach(jobs=20)
+            swarm.reach(jobs=CHANGES_BURST)
             self.assertEqual(self.node.ended(run_on(self.node, "other", "other-1"))["status"], "success")
-            self.assertLess(swarm.reach(jobs=20).counts["jobs"], 23 + (time.monotonic() - begin) / 2)
+            for number in range(WRITES):  # without a limit, the host gets a copy with each commit
+                self.assertLess(self.node.put("/api/v1/variables/COMMITS", {"value": str(number)}).status, 300)
+            self.assertLess(swarm.counts["jobs"], CHANGES_BURST + WRITES / 2)
 
     def test_a_backlog_is_acknowledged_and_merged(self):
         with self.swarm("back", hosts=3) as swarm:
@@ -181,7 +184,7 @@ class Copies(TestCase):
             ranges = self.node.get("/api/v1/jobs/back/hosts/back-2").json["ranges"]
             self.assertEqual([(found["count"], found["status"]) for found in ranges], [(1000, "success")])
 
-    def test_lists_and_floods_have_limits(self):
+    def test_lists_have_limits(self):
         with self.swarm("long", once=True) as swarm:
             swarm.order("invent 2049")
             swarm.event("refusal", code="protocol")
@@ -189,13 +192,19 @@ class Copies(TestCase):
             job = self.job("many")["id"]
             swarm.order("\n".join(f"due start {job} {due_ms}" for due_ms in range(1, 4098)))
             swarm.event("refusal", code="busy")
-        with self.swarm("calm"), self.swarm("ranges") as ranges, self.swarm("lists", entries=1) as lists:
-            before, began = log_index(self.node), time.monotonic()
-            ranges.order("flood ranges"), lists.order("flood inventories")
-            ranges.reach(flooded=3000), lists.reach(flooded=3000)
-            self.assertEqual(self.node.ended(run_on(self.node, "calm", "calm-1"))["status"], "success")
-            # A flood that arrives slowly makes more and smaller batches, so the limit is a rate.
-            self.assertLess(log_index(self.node) - before, 100 + 200 * (time.monotonic() - began))
+
+    def test_floods_do_not_reach_the_log(self):
+        """It has its own node, because the reports of other tests may still enter the log."""
+        def swarm(name, **options):
+            return self.enterContext(Swarm(token(node, name), prefix=f"{name}-", **options)).reach(up=1)
+        node = self.enterContext(Node(config=LISTENS))
+        swarm("calm")
+        ranges, lists = swarm("ranges"), swarm("lists", entries=1)
+        before = log_index(node)
+        ranges.order("flood ranges"), lists.order("flood inventories")
+        ranges.reach(results=FLOOD), lists.reach(flooded=FLOOD, pieces=1)
+        self.assertEqual(node.ended(run_on(node, "calm", "calm-1"))["status"], "success")
+        self.assertLess(log_index(node) - before, 100)
 
     def test_a_host_that_was_removed_while_away_is_told(self):
         with self.swarm("late") as swarm:
