@@ -14,6 +14,7 @@ static _Thread_local struct {
     const struct turn_clock *clock; /* NULL: not started */
     struct turn_stats *stats;
     const char *work;
+    const char *sliced;                /* the first work whose slice has ended in this turn, or NULL */
     uint64_t read_at_ns, processor_ns; /* the last reading: its monotonic time, and its result */
     uint64_t turn_ns;
     struct turn_time shares[SHARES_MAX]; /* of this turn */
@@ -71,6 +72,11 @@ static struct turn_time *time_of(struct turn_time *times, uint32_t *count, uint3
     return added;
 }
 
+static const char *work_name(void)
+{
+    return meter.work != NULL ? meter.work : "other";
+}
+
 /* The current work gets the time since the last reading. */
 static void charge(void)
 {
@@ -81,7 +87,7 @@ static void charge(void)
     meter.read_at_ns = now_ns;
     meter.processor_ns += since_ns;
     meter.turn_ns += since_ns;
-    time_of(meter.shares, &meter.share_count, SHARES_MAX, meter.work != NULL ? meter.work : "other")->ns += since_ns;
+    time_of(meter.shares, &meter.share_count, SHARES_MAX, work_name())->ns += since_ns;
 }
 
 const char *turn_switch(const char *work)
@@ -135,6 +141,9 @@ void turn_end(void)
     charge();
     if (meter.turn_ns >= TURN_SHOWN_MS * NS_PER_MS)
         note_turn(largest_share());
+    if (meter.sliced != NULL)
+        LOG_DEBUG("long work has used its slice of a turn", LOG_STRING("work", meter.sliced));
+    meter.sliced = NULL;
     meter.turn_ns = 0;
     meter.share_count = 0;
 }
@@ -159,7 +168,11 @@ struct turn_slice turn_slice_begin(void)
 
 bool turn_slice_is_over(struct turn_slice slice)
 {
-    return used_ns() >= slice.ends_ns;
+    if (used_ns() < slice.ends_ns)
+        return false;
+    if (meter.sliced == NULL)
+        meter.sliced = work_name();
+    return true;
 }
 
 bool turn_is_long(void)

@@ -1,0 +1,19 @@
+# ctest: once release long timeout=3600
+"""Each route of core/api answers the largest input that it takes. A new route needs a case in largest.py."""
+import unittest
+
+from harness import TestCase
+from largest import ADMIN, Caller, fill, new_node, send_all
+
+
+class Largest(TestCase):
+    def test_each_route_gives_the_expected_answer(self):
+        with new_node() as node:
+            fill(Caller(node, "admin", ADMIN))
+            self.assertEqual(node.stop(), 0)
+            send_all(node.start())
+            self.assertEqual(node.stop(), 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
