@@ -1,5 +1,5 @@
 """Jobs that run containers with a real Podman, in a Linux of its own (uml.py), because Podman needs mounts and cgroups."""
-# ctest: once release timeout=300
+# ctest: once release long timeout=300
 import json
 import os
 import shutil
@@ -7,7 +7,6 @@ import signal
 import socket
 import subprocess
 import sys
-import time
 import unittest
 from pathlib import Path
 
@@ -154,18 +153,11 @@ class InMachine(EngineCases, TestCase):
 
 
 class Container(TestCase):
-    def test_without_an_engine(self):
-        node = self.enterContext(Node("executors: {container: {socket: /nowhere/engine.sock}}\n"))
-        node.create(name="report", schedule="@manually", container="alpine:3", retry_policy={"max_attempts": 1})
-        self.assertEqual(node.ended(node.trigger("report")["id"])["error"],
-                         "no answer of /nowhere/engine.sock: No such file or directory; does the engine run, and may the node write to its socket?")
-
     @unittest.skipUnless(uml.is_available(), "user-mode-linux is for PCs only")
     def test_with_podman(self):
-        begun = time.monotonic()
         code, said = uml.run([sys.executable, "-B", __file__, "InMachine", "-v"], deadline_s=280, environment={
             "IN_MACHINE": "1", "CHRONOS_BUILD": str(BUILD), "CHRONOS_TEST_DEADLINE": "90", "PYTHONPATH": str(Path(__file__).parent)})
-        print(said, f"{time.monotonic() - begun:.0f} s", file=sys.stderr)
+        print(said, file=sys.stderr)
         self.assertEqual(code, 0)
         self.assertIn("OK", said)
 

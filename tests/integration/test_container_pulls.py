@@ -107,6 +107,12 @@ class PullsTest(TestCase):
         self.assertEqual(self.pull(image, node)["error"], self.PULLED)
         return self.engine.pulls[-1][1]
 
+    def test_without_an_engine(self):
+        node = self.enterContext(Node("executors: {container: {socket: /nowhere/engine.sock}}\n"))
+        node.create(name="report", schedule="@manually", container="alpine:3", retry_policy={"max_attempts": 1})
+        self.assertEqual(node.ended(node.trigger("report")["id"])["error"],
+                         "no answer of /nowhere/engine.sock: No such file or directory; does the engine run, and may the node write to its socket?")
+
     def test_versions_of_the_api(self):
         for versions, used in (((44, 52), 52), ((12, 39), 39), ((44, 60), 52)):
             self.engine.versions = versions
