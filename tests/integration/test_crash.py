@@ -1,4 +1,5 @@
 """kill -9 at any moment under load: no acknowledged change is lost, no slot is lost or repeated, and no process remains."""
+import http.client
 import os
 import random
 import threading
@@ -8,26 +9,29 @@ import unittest
 from harness import ENDED, Node, TestCase, instant, wait_for
 
 ROUNDS = int(os.environ.get("CHRONOS_TEST_KILLS", "20"))
-SEED = int(os.environ.get("CHRONOS_TEST_SEED", random.randrange(2**32)))
+SEED, SEEDS = int(os.environ.get("CHRONOS_TEST_SEED", "1")), int(os.environ.get("CHRONOS_TEST_SEEDS", "1"))
 
 
 class Writer(threading.Thread):
     """Creates, edits and deletes jobs as fast as it gets responses, and remembers the acknowledged changes."""
 
-    def __init__(self, node, name):
+    def __init__(self, node, name, seed):
         super().__init__(daemon=True)
         self.node, self.prefix, self.stopping = node, name, False
+        self.rng = random.Random(f"{seed}-{name}")
         self.jobs = {}  # name -> acknowledged version
         self.doubtful = set()  # requests without a response: both outcomes are allowed
-        self.count = 0
+        self.count, self.steps, self.failure = 0, 0, None
 
     def run(self):
-        rng = random.Random(f"{SEED}-{self.prefix}")
         while not self.stopping:
             try:
-                self.step(rng)
-            except OSError:
+                self.step(self.rng)
+                self.steps += 1
+            except (OSError, http.client.HTTPException):
                 time.sleep(0.01)  # the node is down; the main thread starts it again
+            except AssertionError as failure:
+                self.failure = failure
 
     def step(self, rng):
         if self.jobs and rng.random() < 0.3:
@@ -37,7 +41,7 @@ class Writer(threading.Thread):
         self.count += 1
         name = f"{self.prefix}-{self.count}"
         self.doubtful.add(name)
-        answer = self.node.post("/api/v1/jobs", {"name": name, "schedule": "@manually", "command": "true"}, timeout=10)
+        answer = self.node.post("/api/v1/jobs", {"name": name, "schedule": "@manually", "command": "true"})
         if answer.status == 201:
             self.jobs[name] = answer.json["version"]
             self.doubtful.discard(name)
@@ -48,12 +52,12 @@ class Writer(threading.Thread):
         version = self.jobs.pop(name)
         self.doubtful.add(name)
         if rng.random() < 0.5:
-            answer = self.node.delete(f"/api/v1/jobs/{name}", timeout=10)
+            answer = self.node.delete(f"/api/v1/jobs/{name}")
             if answer.status == 204:
                 self.doubtful.discard(name)
                 return
         else:
-            answer = self.node.patch(f"/api/v1/jobs/{name}", {"description": f"edit of {version}"}, timeout=10)
+            answer = self.node.patch(f"/api/v1/jobs/{name}", {"description": f"edit of {version}"})
             if answer.status == 200:
                 self.jobs[name] = answer.json["version"]
                 self.doubtful.discard(name)
@@ -64,8 +68,13 @@ class Writer(threading.Thread):
 
 class CrashTest(TestCase):
     def test_kill_9_in_a_loop(self):
-        print(f"seed {SEED}, {ROUNDS} rounds")
-        rng = random.Random(SEED)
+        for seed in range(SEED, SEED + SEEDS):
+            with self.subTest(seed=seed):
+                self.kill_in_a_loop(seed)
+            self.doCleanups()
+
+    def kill_in_a_loop(self, seed):
+        rng = random.Random(seed)
         # With a high catch-up limit every slot during the downtime gets its own run.
         config = "storage: {executions_per_job: 100000}\nscheduler: {catchup_limit: 10000}\nexecutors: {max_concurrent: 64}\n"
         node = Node(config).start()
@@ -76,11 +85,14 @@ class CrashTest(TestCase):
         node.create(name="slow", schedule="*/2 * * * * *", command="sleep 0.3", missed_run_policy="execute_all",
                     concurrency="allow")
         created = {j["name"]: j for j in node.get("/api/v1/jobs?limit=1000").json["jobs"]}
-        writers = [Writer(node, f"w{i}") for i in range(3)]
+        writers = [Writer(node, f"w{i}", seed) for i in range(3)]
         for writer in writers:
             writer.start()
-        for round_number in range(ROUNDS):
-            time.sleep(rng.uniform(0.05, 0.7))  # makes the moment of the crash random
+            self.addCleanup(setattr, writer, "stopping", True)
+        for _ in range(ROUNDS):
+            goals = [(writer, writer.steps + 2) for writer in writers]
+            wait_for(lambda goals=goals: all(writer.steps >= goal for writer, goal in goals), "each writer to get responses")
+            time.sleep(rng.uniform(0, 0.4))  # spreads the crashes over the phases of the runs
             node.kill9()
             node.start()
         for writer in writers:
@@ -92,7 +104,7 @@ class CrashTest(TestCase):
 
     def check_writes(self, node, writers):
         for writer in writers:
-            self.assertGreater(writer.count, ROUNDS, "the writers were hardly ever answered")
+            self.assertIsNone(writer.failure)
             for name, version in writer.jobs.items():
                 answer = node.get(f"/api/v1/jobs/{name}")
                 self.assertEqual(answer.status, 200, f"{name} was acknowledged and is gone")
