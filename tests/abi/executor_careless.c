@@ -214,8 +214,10 @@ static int32_t validate(void *self, const struct chronos_run *job, struct chrono
 {
     const struct instance *instance = self;
     (void)job, (void)err;
-    if (instance->way == validate_hangs)
+    if (instance->way == validate_hangs) {
+        (void)fputs("the check begins to hang\n", stderr);
         hang();
+    }
     if (instance->way == validate_segv)
         (void)raise(SIGSEGV);
     return CHRONOS_OK;

@@ -3,7 +3,9 @@ import os
 import pty
 import subprocess
 import threading
+import time
 
+from clock import Clock
 from harness import BUILD, DEADLINE_S, Node, TestCase
 
 CTL = BUILD / "bin" / "chronosctl"
@@ -13,10 +15,12 @@ DONE, REFUSED, USAGE, UNREACHABLE, RUN_FAILED, NOT_FOUND, DIFFERENT = range(7)
 class CtlCase(TestCase):
     environment = {}
     program = CTL
+    has_clock = False  # the node has `clock`, which begins a day ago: a time that it has passed is also over for chronosctl
 
     @classmethod
     def setUpClass(cls):
-        cls.node = Node(environment=cls.environment).start()
+        cls.clock = cls.enterClassContext(Clock(time.time() - 86400)) if cls.has_clock else None
+        cls.node = Node(environment=cls.environment, clock=cls.clock).start()
         cls.server = f"127.0.0.1:{cls.node.port}"
 
     @classmethod

@@ -157,10 +157,11 @@ class Again(TestCase):
 
     def test_explain(self):
         node = self.node
-        node.create(name="asked", schedule="* * * * * *", command="sleep 3")
+        node.create(name="asked", schedule="* * * * * *", command=f"until [ -e {node.work}/gate ]; do sleep 0.05; done")
         skipped = wait_for(lambda: node.executions("asked", status="skipped"), "a skipped run")[0]
         answer = self.explain("asked", skipped["scheduled_time"])[0]
         self.assertEqual((answer["result"], answer["reason"], answer["execution"]), ("skipped", "overlap", skipped["id"]))
+        (node.work / "gate").touch()
         ran = wait_for(lambda: node.executions("asked", status="success"), "a run that has ended")[0]
         answer = self.explain("asked", ran["scheduled_time"])[0]
         self.assertEqual((answer["result"], answer["detail"]), ("ran", "It ran on node-1 and succeeded."))

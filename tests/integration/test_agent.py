@@ -1,12 +1,12 @@
 # ctest: once
 """Real agents with real nodes: joining, runs, and what breaks between them."""
+import itertools
 import os
 import re
 import shutil
 import signal
 import socket
 import subprocess
-import time
 import unittest
 from pathlib import Path
 
@@ -15,6 +15,7 @@ from harness import BUILD, DEADLINE_S, Node, TestCase, wait_for
 from members import Cluster, free_port
 
 IS_SANITIZED = bool(re.search(r"^CHRONOS_SANITIZE:STRING=.", (BUILD / "CMakeCache.txt").read_text(), re.MULTILINE))
+job_numbers = itertools.count(1)
 
 
 class Gate:
@@ -64,7 +65,7 @@ class AgentCase(TestCase):
         return gate
 
     def begin(self, hosts, command, config=None, **fields):
-        name = f"job-{time.monotonic_ns()}"
+        name = f"job-{next(job_numbers)}"
         self.node.create(name=name, schedule="@manually", executor="shell", config={"command": command, **(config or {})},
                          placement={"hosts": [hosts]}, **fields)
         return self.node.trigger(name)["id"]

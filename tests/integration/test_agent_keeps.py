@@ -1,20 +1,22 @@
 # ctest: once release
-"""A real agent, and a node that cannot store output or has forgotten a result. One case waits for the real 30 seconds."""
+"""A real agent, and a node that cannot store output or has forgotten a result."""
 import shutil
 import signal
 import unittest
 
-from harness import DEADLINE_S, Node, wait_for
+from clock import Clock
+from harness import Node, wait_for
 from members import free_port
 from test_agent import AgentCase
 
 
 class Keeps(AgentCase):
     def setUp(self):
-        self.node = Node(config=f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\nexecutors: {{shell: {{}}}}\n')
+        self.clock = self.enterContext(Clock())
+        self.node = Node(config=f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\nexecutors: {{shell: {{}}}}\n', clock=self.clock)
         self.addCleanup(self.node.close)
         self.node.start()
-        self.web = self.agent("web-1").start()
+        self.web = self.agent("web-1", clock=self.clock).start()
 
     def restart(self, min_free):
         self.node.stop()
@@ -39,7 +41,8 @@ class Keeps(AgentCase):
 
     def test_the_run_says_that_its_output_is_lost(self):
         run = self.end_on_a_full_node()
-        wait_for(lambda: self.node.execution(run)["status"] == "success", "the result", 30 + DEADLINE_S)
+        self.clock.step(30)  # STORE_PATIENCE_MS
+        self.finish(run, "success")
         self.assertIn("no node could store it", self.output(run))
 
     def test_an_attempt_that_the_host_has_closed_is_lost_and_does_not_start_again(self):

@@ -7,7 +7,7 @@ import threading
 import time
 import unittest
 
-from harness import BACKEND, Node, Receiver, TestCase, instant, rfc3339, wait_for
+from harness import BACKEND, Node, Receiver, TestCase, instant, wait_for
 
 JOBS = "/api/v1/jobs"
 RUNS = "/api/v1/executions"
@@ -50,7 +50,7 @@ class JobTest(ApiCase):
             {"name": "whole", "schedule": "0 9 * * 1-5", "timezone": "America/New_York", "enabled": True, "version": 1,
              "executor": "shell", "config": {"command": "true"}, "tags": {"team": "backend"}, "timeout": "1h",
              "concurrency": "forbid", "missed_run_policy": "execute_one", "last_run": None, "last_status": None, "running": 0})
-        self.assertAlmostEqual(instant(job["created_at"]), before, delta=5)
+        self.assertTrue(int(before) <= instant(job["created_at"]) <= time.time(), job)
         self.assertEqual(job["created_at"], job["updated_at"])
         self.assertRegex(job["created_at"], r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$")
         self.assertGreater(instant(job["next_run"]), before)

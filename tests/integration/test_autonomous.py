@@ -7,11 +7,11 @@ import pwd
 import signal
 import socket
 import stat
-import time
 import unittest
 from pathlib import Path
 
 from agents import LISTENS, Agent, Proxy, token
+from clock import Clock
 from harness import DEADLINE_S, ENDED, Node, TestCase, instant, rfc3339, wait_for
 
 COPIES = int(os.environ.get("CHRONOS_TEST_COPIES", 10))
@@ -21,7 +21,8 @@ EACH_SECOND = "* * * * * *"
 class Autonomous(TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.node = Node(config=LISTENS)
+        cls.clock = cls.enterClassContext(Clock())
+        cls.node = Node(config=LISTENS, clock=cls.clock)
         cls.addClassCleanup(cls.node.close)
         cls.node.start()
 
@@ -29,7 +30,7 @@ class Autonomous(TestCase):
         self.proxy = Proxy()
         self.addCleanup(self.proxy.close)
         self.host = self._testMethodName[5:25].replace("_", "-").strip("-")
-        self.agent = self.enterContext(Agent(self.host).join(token(self.node), "--proxy", f"http://{self.proxy.address}"))
+        self.agent = self.enterContext(Agent(self.host, clock=self.clock).join(token(self.node), "--proxy", f"http://{self.proxy.address}"))
 
     def create(self, name, schedule, command="true", **fields):
         return self.node.create(name=name, schedule=schedule, command=f'echo "$CHRONOS_SCHEDULED_TIME" >> {self.agent.work}/{name}; {command}',
@@ -48,6 +49,17 @@ class Autonomous(TestCase):
 
     def copies(self):
         return self.agent.status().get("autonomous", {"count": 0, "backlog": 0})
+
+    def soon(self):
+        """A schedule whose only time comes with make_due()."""
+        self.due = int(self.clock.now()) + 600
+        return f"@at {rfc3339(self.due)}"
+
+    def make_due(self, copies):
+        def are_active():
+            return [copy["stage"] for copy in self.node.get(f"/api/v1/host-jobs?host={self.host}&limit=1000").json["copies"]] == ["active"] * copies
+        wait_for(are_active, "the host to have the jobs", DEADLINE_S + copies // 5)
+        self.clock.set(self.due)
 
     def test_each_second_once_over_outage_kill_and_handover(self):
         self.create("tick", EACH_SECOND, concurrency="allow", missed_run_policy="execute_all")
@@ -76,11 +88,12 @@ class Autonomous(TestCase):
         self.assertEqual(sorted(at for at in self.written("tick") if at <= last), expected)
 
     def test_retries_timeout_output_and_cancel(self):
-        soon = f"@at {rfc3339(int(time.time()) + 3)}"
+        soon = self.soon()
         self.create("again", soon, "test $CHRONOS_ATTEMPT = 2", retry_policy={"max_attempts": 3, "initial_interval": "100ms"})
         self.create("slow", soon, "sleep 600", timeout="1s")
         self.create("loud", soon, "seq 30000")
         self.create("endless", soon, "echo begun; sleep 600")
+        self.make_due(4)
         run = wait_for(lambda: self.node.executions("endless", status="running"), "the report of the start")[0]
         wait_for(lambda: b"begun" in self.node.get(f"/api/v1/runs/{run['id']}/output?host={self.host}").body, "live output")
         self.agent.kill9()
@@ -92,8 +105,10 @@ class Autonomous(TestCase):
         self.assertEqual(output.split(), [b"%d" % i for i in range(1, 30001)])
 
     def test_cancel_in_the_wait_for_a_retry(self):
+        soon = self.soon()
         for name in ("linked", "relinked"):
-            self.create(name, f"@at {rfc3339(int(time.time()) + 2)}", "false", retry_policy={"max_attempts": 2, "initial_interval": "1h"})
+            self.create(name, soon, "false", retry_policy={"max_attempts": 2, "initial_interval": "1h"})
+        self.make_due(2)
         for name in ("linked", "relinked"):
             run = wait_for(lambda: [run for run in self.node.executions(name) if run.get("reason") == "retry"], "the wait for the retry")[0]
             if name == "relinked":
@@ -105,7 +120,7 @@ class Autonomous(TestCase):
 
     def test_a_move_waits_for_the_run_on_the_old_host(self):
         gate = self.agent.work / "gate"
-        self.enterContext(Agent("successor").join(token(self.node)))
+        self.enterContext(Agent("successor", clock=self.clock).join(token(self.node)))
         self.create("moved", EACH_SECOND, f"until test -e {gate}; do sleep 0.1; done", concurrency="forbid")
         self.addCleanup(self.node.delete, "/api/v1/jobs/moved")
         wait_for(lambda: self.written("moved"), "the first run")
@@ -125,8 +140,8 @@ class Autonomous(TestCase):
         self.assertIn(self.node.delete("/api/v1/jobs/deleted").status, (200, 202, 204))
         self.assertEqual(self.node.patch("/api/v1/jobs/disabled", {"enabled": False}).status, 200)
         self.assertIn(self.node.post("/api/v1/pauses", {"jobs": ["paused"]}).status, (200, 201))
-        changed = time.time()
-        wait_for(lambda: time.time() > changed + 1, "a due time")
+        changed = self.clock.now()
+        self.clock.step(1)
         self.agent.start()
         self.runs_again("unchanged", 3)
         if "no node has answered" in self.agent.log():
@@ -134,9 +149,10 @@ class Autonomous(TestCase):
         self.assertEqual([name for name in names if max(self.written(name)) > changed], ["unchanged"])
 
     def test_many_in_one_second(self):
-        due = f"@at {rfc3339(int(time.time()) + 3 + COPIES // 30)}"
+        due = self.soon()
         for i in range(COPIES):
             self.create(f"many-{i}", due)
+        self.make_due(COPIES)
         wait_for(lambda: all(self.written(f"many-{i}") for i in range(COPIES)), "all runs", DEADLINE_S + COPIES // 5)
         self.assertEqual({(self.first_ended(f"many-{i}")["status"], len(self.written(f"many-{i}"))) for i in range(COPIES)}, {("success", 1)})
 

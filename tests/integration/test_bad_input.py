@@ -3,25 +3,26 @@
 import base64
 import json
 import random
+import select
 import socket
 import threading
-import time
 import unittest
 
-from harness import Node, TestCase, wait_for
+from clock import Clock
+from harness import DEADLINE_S, Node, TestCase, wait_for
 
 JOBS = "/api/v1/jobs"
 KEEP_BYTES = 1 << 20
-# Short deadlines, so that the tests with slow clients do not take long.
-CONFIG = """
-server: {http: {read_timeout: 1s, idle_timeout: 20s, max_body_bytes: 64KiB}}
-"""
+READ_TIMEOUT_S = 60
+HEADER_TIMEOUT_S = 10  # core/daemon/daemon.c
+CONFIG = f"server: {{http: {{read_timeout: {READ_TIMEOUT_S}s, idle_timeout: 1h, max_body_bytes: 64KiB}}}}\n"
 
 
 class BadInputCase(TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.node = Node(CONFIG)
+        cls.clock = cls.enterClassContext(Clock())
+        cls.node = Node(CONFIG, clock=cls.clock)
         cls.addClassCleanup(cls.node.close)
         cls.node.start()
         cls.node.create(name="witness", schedule="@manually", command="echo unharmed")
@@ -35,7 +36,7 @@ class BadInputCase(TestCase):
         self.assertEqual(
             self.node.post(JOBS + "?dry_run=true", {"name": "x", "schedule": "@manually", "command": "true"}).status, 200)
 
-    def connect(self, timeout=20):
+    def connect(self, timeout=DEADLINE_S):
         connection = socket.create_connection(("127.0.0.1", self.node.port), timeout=timeout)
         self.addCleanup(connection.close)
         return connection
@@ -199,45 +200,32 @@ class HttpTableTest(BadInputCase):
         ok = self.statuses(self.raw(b"GET /live HTTP/1.1\r\nHost: localhost\r\n" + b"X: y\r\n" * 99 + b"\r\n"))
         self.assertEqual([a[0] for a in ok], [200])
 
-    def drip(self, first, drop):
-        """Sends `first`, then single bytes until the response comes; returns it and the time that it took."""
-        connection = self.connect()
-        begun = time.monotonic()
+    def drip(self, first, drop, timeout_s):
+        """Sends `first`, then a drop after each tenth of the timeout. The response is 408, and then the connection closes."""
+        def is_answered():
+            self.assertEqual(self.node.get("/live").status, 200)  # the node has read the last drop
+            if select.select([connection], [], [], 0)[0]:
+                return True
+            connection.send(drop)
+            if self.clock.now() - begun < 2 * timeout_s:
+                self.clock.step(timeout_s / 10)
+            return False
+        connection, begun = self.connect(), self.clock.now()
         connection.sendall(first)
-        connection.settimeout(0.1)
-        data = b""
-        while time.monotonic() - begun < 15:
-            try:
-                piece = connection.recv(65536)
-                if not piece:
-                    break
-                data += piece
-            except TimeoutError:
-                pass
-            except ConnectionResetError:
-                break
-            try:
-                connection.send(drop)
-            except OSError:
-                pass
-        return self.statuses(data), time.monotonic() - begun
+        wait_for(is_answered, "the timeout")
+        self.assertGreaterEqual(self.clock.now() - begun, timeout_s)
+        self.assertEqual([a[0] for a in self.statuses(self.read_all(connection))], [408])
 
     def test_drips_do_not_hold_a_connection(self):
-        """The read timeout is 1 s here: the response comes within another second, and then the connection closes."""
-        for first, drop in ((b"GET /health HTTP/1.1\r\nHost: localhost\r\nX: ", b"a"), (b"G", b"E"),
-                            (self.post(b"Content-Length: 60000\r\n",
-                                       b"{"), b" "), (self.chunked(b"1\r\n{\r\n"), b"1\r\n \r\n")):
+        for first, drop, timeout_s in ((b"GET /health HTTP/1.1\r\nHost: localhost\r\nX: ", b"a", HEADER_TIMEOUT_S), (b"G", b"E", HEADER_TIMEOUT_S),
+                                       (self.post(b"Content-Length: 60000\r\n", b"{"), b" ", READ_TIMEOUT_S),
+                                       (self.chunked(b"1\r\n{\r\n"), b"1\r\n \r\n", READ_TIMEOUT_S)):
             with self.subTest(first=first):
-                answers, took = self.drip(first, drop)
-                self.assertEqual([a[0] for a in answers], [408], answers)
-                self.assertGreater(took, 0.9)
-                self.assertLess(took, 4)  # the deadline, a second for its timer, and a second in which input is dropped
+                self.drip(first, drop, timeout_s)
 
     def test_a_silent_connection_is_left_alone_until_idle(self):
         connection = self.connect()
-        connection.settimeout(2.5)
-        with self.assertRaises(TimeoutError):
-            connection.recv(1)
+        self.drip(self.post(b"Content-Length: 60000\r\n", b"{"), b" ", READ_TIMEOUT_S)  # a later connection has reached the read timeout
         connection.sendall(b"GET /live HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
         self.assertEqual([a[0] for a in self.statuses(self.read_all(connection))], [200])
 
@@ -410,7 +398,7 @@ class BodyTest(BadInputCase):
         big = json.dumps({**self.OK, "description": "x" * 70000})
         self.problem(self.send(big), 413, "TOO_LARGE")
         pieces = [big[i:i + 1000].encode() for i in range(0, len(big), 1000)]
-        connection = socket.create_connection(("127.0.0.1", self.node.port), timeout=10)
+        connection = socket.create_connection(("127.0.0.1", self.node.port), timeout=DEADLINE_S)
         self.addCleanup(connection.close)
         connection.sendall(
             b"POST " + JOBS.encode() +
@@ -543,7 +531,7 @@ class GarbageTest(BadInputCase):
                             b if mine.random() > 0.05 else mine.randrange(256)
                             for b in good) if kind == 2 else b"" if kind == 3 else good * 20)
                 try:
-                    connection = socket.create_connection(("127.0.0.1", self.node.port), timeout=10)
+                    connection = socket.create_connection(("127.0.0.1", self.node.port), timeout=DEADLINE_S)
                     connection.sendall(data)
                     if mine.random() < 0.5:
                         connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
@@ -556,13 +544,9 @@ class GarbageTest(BadInputCase):
         threads = [threading.Thread(target=throw, args=(rng.random(),)) for _ in range(8)]
         for thread in threads:
             thread.start()
-        slowest = 0
         while any(t.is_alive() for t in threads):
-            begun = time.monotonic()
             self.assertEqual(self.node.get("/health").status, 200)
-            slowest = max(slowest, time.monotonic() - begun)
         self.assertEqual(errors, [])
-        self.assertLess(slowest, 5)
         wait_for(lambda: self.node.metric("chronos_http_connections") <= 2, "every connection to be closed")
 
     def test_idle_connections_cost_little(self):

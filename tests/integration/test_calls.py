@@ -2,7 +2,6 @@
 """Calls through the API and chronosctl; in a cluster, across the loss of its leader."""
 import json
 import threading
-import time
 import unittest
 
 from agents import LISTENS
@@ -25,6 +24,8 @@ def keys_of(receiver):
 
 
 class OneNode(CtlCase):
+    has_clock = True
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -45,6 +46,11 @@ class OneNode(CtlCase):
         wanted = {"waiting": waiting, "running": running, "failed": failed} if waiting + running + failed else None
         wait_for(lambda: self.counts() == wanted, f"the counts {wanted}")
 
+    def serve_another_job(self):
+        """The node has then looked at all earlier calls."""
+        self.node.post("/api/v1/jobs/other/calls", {})
+        wait_for(lambda: "call_counts" not in self.job("other"), "a later call of another job")
+
     def explained(self, job, at):
         [answer] = self.node.get(f"/api/v1/jobs/{job}/explain?at={at}").json["answers"]
         return answer["result"], answer["detail"]
@@ -59,8 +65,9 @@ class OneNode(CtlCase):
     def test_a_call_is_moved_and_becomes_a_run(self):
         self.remind(params=USER, command='echo "$CHRONOS_PARAM_USER $CHRONOS_PARAM_TONE $CHRONOS_IDEMPOTENCY_KEY"')
         self.node.create(name="below", schedule="@manually", depends_on=["remind"], command="true")
+        before = int(self.clock.now())
         self.out("call", "add", "remind", "--key", "a:b@c+d", "--delay", "72h", "--group", "acme", "-p", "user=1")
-        self.assertAlmostEqual(instant(self.node.get(f"{CALLS}/a:b@c+d").json["at"]), time.time() + 72 * 3600, delta=600)
+        self.assertTrue(before <= instant(self.node.get(f"{CALLS}/a:b@c+d").json["at"]) - 72 * 3600 <= self.clock.now())
         self.assertIn('{"user":1}', self.out("call", "get", "remind", "a:b@c+d"))
         self.assertEqual((self.counts()["waiting"], self.node.metric("chronos_calls_waiting")), (1, 1))
         self.assertEqual(self.explained("remind", self.node.get(f"{CALLS}/a:b@c+d").json["at"])[0], "future")
@@ -111,7 +118,7 @@ class OneNode(CtlCase):
         self.remind(command="true", enabled=False)
         self.add({"group": "a", "delay": "1h"}, {"key": "late", "group": "b"}, {"group": "b", "delay": "1h"})
         at = self.node.get(f"{CALLS}/late").json["at"]
-        wait_for(lambda: 0 < self.node.metric("chronos_calls_overdue_seconds") <= time.time() - instant(at) + 1, "the gauge")
+        wait_for(lambda: 0 < self.node.metric("chronos_calls_overdue_seconds") <= self.clock.now() - instant(at) + 1, "the gauge")
         self.assertEqual(self.explained("remind", at), ("waiting", "The call late has this time, and waits."))
         self.assertIn("No call has this time", self.explained("remind", "2100-01-01T00:00Z")[1])
         self.assertIn("1 of them replaced", self.ctl("call", "add", "remind", "-f", "-", stdin='{"key": "x"}\n' * 2)[1])
@@ -197,11 +204,16 @@ class OneNode(CtlCase):
             self.assertEqual([run["status"] for run in self.node.executions("remind")], ["success"] * 7)
 
     def test_the_rate_of_a_group(self):
-        self.remind(command="true", calls={"group_rate": "20/s"})
-        self.add(*[{}] * 5)
-        self.wait_counts()
-        runs = self.node.executions("remind")
-        self.assertGreaterEqual(instant(runs[0]["started_at"]) - instant(runs[-1]["scheduled_time"]), 0.199)
+        self.remind(command="true", calls={"group_rate": "2/10m"})
+        self.node.create(name="other", schedule="@manually", command="true")
+        self.add(*[{}] * 3)
+        for waiting in (2, 1):
+            self.wait_counts(waiting=waiting)
+            self.clock.step(200)
+            self.serve_another_job()
+            self.assertEqual(self.counts()["waiting"], waiting)
+            self.clock.step(100)
+        wait_for(lambda: len(self.node.executions("remind", status="success")) == 3, "the last call")
 
     def test_a_missing_host_skips_only_the_first_calls(self):
         self.remind(command="true", placement={"hosts": ["none"]}, max_concurrent=1)
@@ -209,10 +221,11 @@ class OneNode(CtlCase):
         wait_for(lambda: [run for run in self.node.executions("remind") if run["status"] == "skipped"], "a skipped run")
         self.node.create(name="other", schedule="@manually", command="true")
         for _ in range(3):
-            self.node.post("/api/v1/jobs/other/calls", {})
-            wait_for(lambda: "call_counts" not in self.job("other"), "a later call of another job")
+            self.serve_another_job()
+        self.clock.step(10)  # SKIPPED_WAIT_MS
+        wait_for(lambda: len(self.node.executions("remind", status="skipped")) > 1, "the next skipped run")
         times = sorted(instant(run["completed_at"]) for run in self.node.executions("remind") if run["status"] == "skipped")
-        self.assertGreater(min((b - a for a, b in zip(times, times[1:])), default=10), 9)
+        self.assertGreater(min(b - a for a, b in zip(times, times[1:])), 9)
         self.assertEqual(sum(self.counts().values()), 50)
 
     def test_calls_wait_while_the_job_is_disabled_or_paused(self):
@@ -221,8 +234,7 @@ class OneNode(CtlCase):
 
         def holds():
             self.add({})
-            self.node.post("/api/v1/jobs/other/calls", {})
-            wait_for(lambda: "call_counts" not in self.job("other"), "a later call of another job")
+            self.serve_another_job()
             self.assertEqual(self.counts(), {"waiting": 1, "running": 0, "failed": 0})
         self.node.post("/api/v1/jobs/remind/disable")
         holds()

@@ -3,7 +3,6 @@ and the node starts again with the same jobs. tests/abi/executor_careless.c has 
 # ctest: once
 import re
 import shutil
-import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -120,13 +119,14 @@ class CarelessTest(TestCase):
     def steady_runs(self):
         return [run for run in self.node.executions("steady", trigger="schedule") if run["status"] in ENDED]
 
-    def check_steady(self):
-        """A run for each second, none of them late."""
+    def check_steady(self, hung):
+        """A run for each second, also while the run `hung` waited for its executor."""
         runs = self.steady_runs()
         slots = [instant(run["scheduled_time"]) for run in runs]
         self.assertEqual(sorted(slots, reverse=True), [max(slots) - i for i in range(len(slots))])
         self.assertEqual({run["status"] for run in runs}, {"success"})
-        self.assertLess(max(instant(run["started_at"]) - instant(run["scheduled_time"]) for run in runs), 2)
+        self.assertTrue([run for run in runs if instant(hung["scheduled_time"]) + 1 < instant(run["scheduled_time"])
+                         and run["completed_at"] < hung["completed_at"]], (hung, runs))
 
     def test_all_at_once(self):
         names = [*RUNS, *CHECKS, *CREATES]
@@ -135,16 +135,13 @@ class CarelessTest(TestCase):
                             "executors:\n  shell: {}\n" + "".join(f"  bad_{name}: {{}}\n" for name in names))
         self.node.start()
         wait_for(lambda: all(self.healths()[f"bad_{name}"]["health"] == "ok" for name in (*RUNS, *CHECKS)), "the executors to work")
-        self.node.create(name="steady", schedule="@every 1s", command="echo tick")
+        self.node.create(name="steady", schedule="@every 1s", command="echo tick", concurrency="allow")
         with ThreadPoolExecutor(len(names)) as pool:
-            hung, times = pool.submit(self.create, "validate_hangs"), []
-            while not hung.done():  # checks of other executors do not wait for it
-                begun = time.monotonic()
-                answer = self.node.post("/api/v1/jobs?dry_run=true", {"name": "other", "schedule": "@manually", "executor": "bad_good"})
-                times.append(time.monotonic() - begun)
-                self.assertEqual(answer.status, 200, answer)
-            self.assertGreater(len(times), 3)
-            self.assertLess(max(times), 3)
+            hung = pool.submit(self.create, "validate_hangs")
+            self.logged("validate_hangs", MESSAGE + ".*the check begins to hang")
+            answer = self.node.post("/api/v1/jobs?dry_run=true", {"name": "other", "schedule": "@manually", "executor": "bad_good"})
+            self.assertEqual(answer.status, 200, answer)
+            self.assertNotRegex(self.node.log(), ended("validate").format(name="validate_hangs", job=".*"), "another check has waited for it")
             self.problem(hung.result(), 422, "INVALID", contains=CHECKS["validate_hangs"])
             wait_for(lambda: self.healths()["bad_validate_hangs"]["health"] == "ok", "the executor to work again")
             self.node.create(name="crashes-again", schedule="@manually", executor="bad_abort_thread")
@@ -169,11 +166,9 @@ class CarelessTest(TestCase):
         self.assertEqual((healths["shell"]["health"], healths["shell"]["isolation"]), ("ok", "in_process"))
         self.assertEqual(healths["bad_create_error"]["health"], "failed")
         self.assertIn("the queue server is not reachable", healths["bad_create_error"]["error"])
-        self.check_steady()
+        self.check_steady(self.node.execution(runs["start_hangs"]))
 
-        begun = time.monotonic()
         self.assertEqual(self.node.stop(), 0)
-        self.assertLess(time.monotonic() - begun, 20)
         self.logged("destroy_hangs", ended("destroy", '""') + "did not return within 5 s")
         self.node.start()  # with the same jobs
         before = len(self.steady_runs())

@@ -3,7 +3,6 @@
 """chronosctl covers the API: it has a flag for each field of a job, and commands for missed slots, nodes and executors. Scripts with
 older names still work."""
 import json
-import time
 import unittest
 
 from ctl import NOT_FOUND, REFUSED, USAGE, CtlCase
@@ -76,14 +75,13 @@ class Flags(CtlCase):
 
 
 class Lists(CtlCase):
-    environment = {"CHRONOS_SCHEDULER_MISFIRE_THRESHOLD": "1s"}
+    has_clock = True
 
     def test_missed_slots(self):
         self.out("job", "create", "--name", "often", "--schedule", "@every 1s", "--command", "true", "--missed-run-policy", "ignore")
         wait_for(lambda: self.node.executions("often"), "a run")
         self.node.stop()
-        stopped = time.monotonic()
-        wait_for(lambda: time.monotonic() > stopped + 4, "slots to be missed")
+        self.clock.step(600)
         self.node.start()
         type(self).server = f"127.0.0.1:{self.node.port}"
         rows = wait_for(lambda: json.loads(self.out("job", "missed", "often", "-o", "json"))["missed"], "missed slots")

@@ -1,15 +1,11 @@
 # ctest: once release timeout=300
 """If the wall clock is set back, the node does what cron does: schedules that repeat within an hour continue at once, and fixed times do
 not run twice, unless the clock was wrong by more than three hours."""
-import struct
-import subprocess
-import tempfile
-import time
 import unittest
 from datetime import datetime, timezone
-from pathlib import Path
 
-from harness import Node, TestCase, wait_for
+from clock import Clock
+from harness import Node, TestCase, instant, rfc3339, wait_for
 
 HOUR_S = 3600
 SOON_S = 600  # until the fixed time of a test, to which the test then moves the clock
@@ -17,20 +13,15 @@ SOON_S = 600  # until the fixed time of a test, to which the test then moves the
 
 class ClockSteps(TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        shim, self.control = Path(folder.name) / "shim.so", Path(folder.name) / "control"
-        source = Path(__file__).resolve().parent / "faults" / "shim.c"
-        subprocess.run(["gcc", "-O2", "-Wall", "-Werror", "-shared", "-fPIC", "-o", shim, source], check=True)
-        self.control.write_bytes(struct.pack("qq", 0, 0))
-        self.node = Node(environment={"LD_PRELOAD": str(shim), "SHIM_CONTROL": str(self.control)})
+        self.clock, self.ahead_s = self.enterContext(Clock()), 0
+        self.node = Node(clock=self.clock)
         self.addCleanup(self.node.close)
         self.node.start()
         wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")
 
     def set_clock(self, ahead_s):
-        with open(self.control, "r+b", buffering=0) as file:  # the file is mapped, so it must not be replaced
-            file.write(struct.pack("q", int(ahead_s * 1e9)))
+        self.clock.set(self.clock.now() - self.ahead_s + ahead_s)
+        self.ahead_s = ahead_s
 
     def create(self, name, schedule, command="true", **more):
         return self.node.create(name=name, schedule=schedule, executor="shell", config={"command": command}, **more)
@@ -44,12 +35,14 @@ class ClockSteps(TestCase):
 
     def newest(self, name):
         """The newest slot of the job that has a run."""
-        return datetime.fromisoformat(self.node.executions(name)[0]["scheduled_time"].replace("Z", "+00:00")).timestamp()
+        return instant(self.node.executions(name)[0]["scheduled_time"])
 
     def goes_on(self, name):
-        """A job that is due each second runs twice within a few seconds."""
-        before = self.runs(name)
-        wait_for(lambda: self.runs(name) >= before + 2, f"{name} to go on", 8)
+        """A job that is due at least every other second gets a run in each of two such intervals."""
+        for _ in range(2):
+            before = self.runs(name)
+            self.clock.step(2)
+            wait_for(lambda before=before: self.runs(name) > before, f"{name} to go on")
 
     def be_ahead(self, ahead_s):
         self.set_clock(ahead_s)
@@ -62,7 +55,7 @@ class ClockSteps(TestCase):
     def step_back(self, ahead_s, runs_of_fixed, restart=False):
         self.create("tick", "@every 1s")
         self.create("cron", "*/2 * * * * *")
-        fixed_at = int(time.time()) + SOON_S
+        fixed_at = int(self.clock.now()) + SOON_S
         self.create_fixed(fixed_at)
         self.goes_on("tick")
         self.be_ahead(ahead_s)
@@ -74,8 +67,9 @@ class ClockSteps(TestCase):
         self.goes_on("tick")
         self.goes_on("cron")
         missed = self.node.get("/api/v1/jobs/tick/missed").json["missed"]
-        self.assertLess(max((m["last"] for m in missed), default=""), datetime.now(timezone.utc).isoformat(), "time to come is not missed")
-        self.set_clock(fixed_at - 1 - time.time())
+        self.assertLess(max((m["last"] for m in missed), default=""), rfc3339(self.clock.now()), "time to come is not missed")
+        self.clock.set(fixed_at - 1)
+        self.goes_on("tick")
         wait_for(lambda: self.newest("tick") >= fixed_at + 1, "the fixed time to pass")
         self.assertEqual(self.runs("fixed"), runs_of_fixed)
         self.assertEqual(len(self.steps()), 1, self.steps())
@@ -104,23 +98,28 @@ class ClockSteps(TestCase):
     def test_a_clock_that_is_behind_for_a_while(self):
         self.create("tick", "@every 1s", missed_run_policy="execute_all", concurrency="allow")
         self.goes_on("tick")
-        began = time.time()
-        before = self.runs("tick")
+        first = min(run["scheduled_time"] for run in self.node.executions("tick"))
         self.set_clock(-10 * 24 * HOUR_S)
         self.goes_on("tick")
+        behind = rfc3339(self.clock.now() + HOUR_S)
         self.set_clock(0)
         self.goes_on("tick")
-        self.assertLessEqual(self.runs("tick") - before, 2 * (time.time() - began) + 2, "what ran before was caught up on")
+        slots = [run["scheduled_time"] for run in self.node.executions("tick")]
+        self.assertEqual([slot for slot in slots if behind < slot < first], [], "the ten days were caught up on")
+        self.assertEqual(len(slots), len(set(slots)), "what ran before was caught up on")
 
     def test_a_retry_does_not_wait(self):
         self.create("tick", "@every 1s")
-        self.create("fails", "@manually", "exit 1", retry_policy={"max_attempts": 2, "initial_interval": "5s", "jitter": 0})
+        self.create("fails", "@manually", "exit 1", retry_policy={"max_attempts": 2, "initial_interval": "5m", "jitter": 0})
         run = self.node.trigger("fails")["id"]
         wait_for(lambda: self.node.execution(run)["reason"] == "retry", "the run to wait for its retry")
-        began = time.monotonic()
         self.set_clock(-HOUR_S)
-        self.assertEqual(len(self.node.ended(run, 20)["attempts"]), 2)
-        self.assertGreater(time.monotonic() - began, 3)
+        self.goes_on("tick")
+        self.clock.step(200)
+        self.goes_on("tick")
+        self.assertEqual(self.node.execution(run)["reason"], "retry")
+        self.clock.step(100)
+        self.assertEqual(len(self.node.ended(run)["attempts"]), 2)
 
 
 if __name__ == "__main__":

@@ -1,40 +1,29 @@
 # ctest: once release timeout=300
 """A node with a wrong wall clock decides no slots, and changes through it get their time from the leader."""
-import subprocess
-import struct
-import tempfile
 import time
 import unittest
-from pathlib import Path
 
+from clock import Clock
 from harness import TestCase, instant, wait_for
 from members import Cluster
 
 HOUR_S = 3600
+NEAR_S = 60  # a measured clock skew includes the delay of a message
 EACH_SECOND = {"schedule": "* * * * * *", "executor": "shell", "config": {"command": "true"}, "concurrency": "allow",
                "missed_run_policy": "execute_all"}
 
 
 class Clocks(TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = Path(folder.name)
-        shim = self.folder / "shim.so"
-        source = Path(__file__).resolve().parent / "faults" / "shim.c"
-        subprocess.run(["gcc", "-O2", "-Wall", "-Werror", "-shared", "-fPIC", "-o", shim, source], check=True)
-        self.cluster = Cluster(3)
-        for node in self.cluster.nodes:
-            node.control = self.folder / node.name
-            node.control.write_bytes(struct.pack("qq", 0, 0))
-            node.environment = {**node.environment, "LD_PRELOAD": str(shim), "SHIM_CONTROL": str(node.control)}
+        self.cluster = Cluster(3, clock=self.enterContext(Clock()))
+        for node in self.cluster.nodes[1:]:
+            node.clock = self.enterContext(Clock())
         self.cluster.__enter__()
         self.addCleanup(self.cluster.__exit__)
 
     @staticmethod
     def set_clock(node, ahead_s):
-        with open(node.control, "r+b", buffering=0) as file:  # the file is mapped, so it must not be replaced
-            file.write(struct.pack("q", int(ahead_s * 1e9)))
+        node.clock.set(time.time() + ahead_s)
 
     def slots(self, node, job):
         runs, path = [], f"/api/v1/jobs/{job}/executions?limit=1000&consistent=true"
@@ -69,10 +58,10 @@ class Clocks(TestCase):
             self.cluster.nodes.append(old)
         self.assertIn("clock skew of this node is too large", old.log())
         self.goes_on(job["id"], began)
-        wait_for(lambda: abs(float(new.metric(f'chronos_clock_ahead_seconds{{node="{old.name}"}}') or 0) - ahead_s) < 5,
-                 "the new leader to know how far that clock is off", 20)  # after a clock was set back this takes eight heartbeats
+        wait_for(lambda: abs(float(new.metric(f'chronos_clock_ahead_seconds{{node="{old.name}"}}') or 0) - ahead_s) < NEAR_S,
+                 "the new leader to know how far that clock is off")  # after a clock was set back this takes eight heartbeats
         made = new.create(name="after", schedule="@manually", executor="shell", config={"command": "true"})
-        self.assertAlmostEqual(instant(made["created_at"]), time.time(), delta=10)
+        self.assertTrue(began < instant(made["created_at"]) < time.time() + 1, made)
         self.set_clock(old, 0)
         wait_for(lambda: "is within the limit again" in new.log(), "the clock to be right again")
 
@@ -87,11 +76,11 @@ class Clocks(TestCase):
         for ahead_s in (HOUR_S, -HOUR_S):
             self.set_clock(node, ahead_s)
             # The next response of the leader updates the difference, and so does this metric.
-            wait_for(lambda: abs(float(node.metric(f'chronos_clock_ahead_seconds{{node="{leader.name}"}}')) + ahead_s) < 5,
+            wait_for(lambda: abs(float(node.metric(f'chronos_clock_ahead_seconds{{node="{leader.name}"}}')) + ahead_s) < NEAR_S,
                      "the node to know that its clock is wrong")
             began = time.time()
             job = node.create(name=f"by-{ahead_s}".replace("-", "m", 1), **EACH_SECOND)
-            wait_for(lambda: len(self.slots(leader, job["id"])) >= 3, "the job to run", 15)
+            wait_for(lambda: len(self.slots(leader, job["id"])) >= 3, "the job to run")
             self.assertGreater(min(self.slots(leader, job["id"])), began - 2)
             self.goes_on(job["id"], began)
 

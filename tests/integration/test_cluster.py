@@ -8,6 +8,7 @@ import subprocess
 import time
 import unittest
 
+from clock import Clock
 from harness import BUILD, ROOT, TestCase, instant, wait_for
 from members import QUIET, Cluster, Member, write
 
@@ -95,12 +96,13 @@ class Forming(TestCase):
             first.close()
 
     def test_an_even_number_is_warned_of(self):
-        with Cluster(size=2) as cluster:
+        with Clock() as clock, Cluster(size=2, clock=clock) as cluster:
             for node in cluster.nodes:
                 self.assertEqual(node.status()["warnings"], [])  # not while the cluster is growing
+            clock.step_until(lambda: all("2 nodes vote" in str(node.status()["warnings"]) for node in cluster.nodes), "the warning", step_s=30)
+            cluster.settle()
             for node in cluster.nodes:
-                warning, = wait_for(lambda: node.status()["warnings"], "the warning", 60)
-                self.assertIn("2 nodes vote", warning)
+                wait_for(lambda: len(node.status()["warnings"]) == 1, "no other warning")
             shown = subprocess.run([BUILD / "bin" / "chronosctl", "--server", f"http://127.0.0.1:{cluster.nodes[0].port}", "cluster",
                                     "status"], capture_output=True, text=True, check=True).stdout
             self.assertRegex(shown, r"(?m)^Warning: +2 nodes vote")

@@ -4,13 +4,12 @@ import os
 import resource
 import select
 import socket
-import time
 import unittest
 
 from harness import Node, TestCase, wait_for
 
 LINE = "no file descriptor is free: HTTP connections are refused"
-WARN_INTERVAL_S = 10  # core/http/accept.c
+REFUSALS = 30
 LISTENS = "0A"  # in /proc/net/tcp
 
 
@@ -34,7 +33,6 @@ class DescriptorsTest(TestCase):
         folder = f"/proc/{pid}/fd"
         limit = max(int(name) for name in os.listdir(folder)) + 1
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (limit, before[1]))
-        began = time.monotonic()
         idle = {}
         self.addCleanup(lambda: [connection.close() for connection in idle.values()])
 
@@ -50,11 +48,11 @@ class DescriptorsTest(TestCase):
                 idle[connection.getsockname()[1]] = connection
                 return False
             return LINE in self.node.log()
-        for _ in range(100):
+        for _ in range(REFUSALS):
             wait_for(are_all_in_use, "all descriptors to be in use, and the log to name the cause")
             self.problem(self.node.get("/api/v1/jobs"), 503, "OVERLOADED")
         self.assertIn("LimitNOFILE=", self.node.log())
-        self.assertLessEqual(self.node.log().count(LINE), 1 + (time.monotonic() - began) // WARN_INTERVAL_S)
+        self.assertLess(self.node.log().count(LINE), REFUSALS / 2, "each refusal has its own line")
         resource.prlimit(pid, resource.RLIMIT_NOFILE, before)
         wait_for(lambda: self.node.get("/api/v1/jobs").status == 200, "the API to answer again")
         self.assertEqual(self.node.stop(), 0)

@@ -4,10 +4,10 @@ import os
 import shutil
 import signal
 import tempfile
-import time
 import unittest
 from pathlib import Path
 
+from clock import Clock
 from harness import BUILD, Node, TestCase, instant, wait_for
 from members import Cluster, write
 
@@ -84,7 +84,8 @@ class DetachCase(TestCase):
 
 class OneNode(DetachCase):
     def start(self, isolation, **environment):
-        node = Node("executors:\n" + self.config(isolation), environment={"WORD": "a-long-secret", **environment})
+        self.clock = self.enterContext(Clock())
+        node = Node("executors:\n" + self.config(isolation), environment={"WORD": "a-long-secret", **environment}, clock=self.clock)
         self.addCleanup(node.close)
         node.start()
         wait_for(lambda: any((e["name"], e["health"]) == ("detached", "ok") for e in node.get("/api/v1/executors").json["executors"]), "the executor")
@@ -154,18 +155,17 @@ class OneNode(DetachCase):
 
     def check_expectations(self, node):
         """They cover the whole attempt, also the part before the attach."""
-        whole = Work(self, node, "whole", expect={"min_duration": "500ms", "output_contains": ["begun", "saved"]})
+        whole = Work(self, node, "whole", expect={"min_duration": "10m", "output_contains": ["begun", "saved"]})
         lost = Work(self, node, "lost-log", expect={"output_lacks": "ERROR"}, retry_policy={"max_attempts": 1})
         lost.called("committed")
         lost.put("result", "0 log_lost")
         run = node.ended(lost.run)
         self.assertEqual((run["status"], run["cause"], run["output_lost"]), ("failed", "expectation", True))
         whole.called("committed")
-        began = instant(node.execution(whole.run)["started_at"])
         self.assertEqual(node.stop(), 0)
         whole.put("output", "saved\n")
         whole.put("result", "0")
-        wait_for(lambda: time.time() > began + 0.5, "min_duration to pass")
+        self.clock.step(600)
         node.start()
         run = node.ended(whole.run)
         self.assertEqual((run["status"], run["error"]), ("success", None))
@@ -202,19 +202,22 @@ class OneNode(DetachCase):
         self.assertIn("feature level 3", answer.body.decode())
 
     def test_a_cancelled_attempt_ends_only_with_its_work(self):
-        """Another executor's attempt is abandoned 5 s after the grace period; the timeout of `clock` comes later."""
+        """Another executor's attempt is abandoned 5 s after the grace period; the timeout of `later` comes after that."""
         node = self.start("in_process")
         work = Work(self, node, "stubborn", "stubborn", timeout="1s")
         self.assertEqual(work.called("cancel")["reason"], CANCEL_TIMEOUT)
-        self.assertEqual(node.ended(Work(self, node, "clock", timeout="6s").run)["status"], "timeout")
+        later = Work(self, node, "later", timeout="1m")
+        later.called("committed")
+        self.clock.step(60)
+        self.assertEqual(node.ended(later.run)["status"], "timeout")
         self.assertEqual(node.execution(work.run)["status"], "running")
         work.remove("stubborn")
         self.assertEqual(node.ended(work.run)["status"], "timeout")
 
 
 class ThreeNodes(DetachCase):
-    def cluster(self, isolation):
-        return Cluster(extra="  lease_timeout: 5s\n" + self.config(isolation))
+    def cluster(self, isolation, clock=None):
+        return Cluster(extra="  lease_timeout: 5s\n" + self.config(isolation), clock=clock)
 
     def on_leader(self, cluster, name, *files, **job):
         work = Work(self, cluster.leader(), name, *files, placement="leader", **job)
@@ -225,12 +228,12 @@ class ThreeNodes(DetachCase):
         return next(node for node in cluster.nodes if node.name == call["node"])
 
     def test_kill_and_stop(self):
-        with self.cluster("process") as cluster:
+        with Clock() as clock, self.cluster("process", clock) as cluster:
             first = cluster.leader()
             locked = self.on_leader(cluster, "locked", locks=["db"], timeout="1h")
-            late, ended = self.on_leader(cluster, "late", "stubborn", timeout="3s"), self.on_leader(cluster, "ended")
+            late, ended = self.on_leader(cluster, "late", "stubborn", timeout="5m"), self.on_leader(cluster, "ended")
             cancelled, held = self.on_leader(cluster, "cancelled"), self.on_leader(cluster, "held", "hold")
-            failed = self.on_leader(cluster, "failed-in-time", "stubborn", timeout="3s")
+            failed = self.on_leader(cluster, "failed-in-time", "stubborn", timeout="5m")
             waiting = Work(self, first, "waiting", locks=["db"])
             locked.put("output", "one\n")
             wait_for(lambda: locked.output(first) == "begun\none\n", "live output")
@@ -240,13 +243,14 @@ class ThreeNodes(DetachCase):
             failed.put("result", "3")
             held.remove("hold")
             late.remove("stubborn")
+            clock.step(300)
             second = cluster.settle()
             cancelled.cancel(second)
 
             start, attach = locked.called("start"), locked.called("attach")
             self.assertEqual([attach[key] for key in ("attempt", "fencing", "cluster")], ["1", start["fencing"], start["cluster"]])
             self.assertNotEqual(start["fencing"], "0")
-            self.assertLess(int(attach["left_ms"]), int(start["left_ms"]) - 1000)
+            self.assertLess(int(attach["left_ms"]), int(start["left_ms"]) - 300000)
             self.assertEqual([second.ended(work.run)["status"] for work in (late, ended, cancelled)], ["timeout", "success", "cancelled"])
             self.assertEqual(second.ended(failed.run)["status"], "failed")  # although nobody saw it before the timeout
             self.assertEqual(cancelled.called("cancel")["reason"], CANCEL_USER)

@@ -1,34 +1,31 @@
 # ctest: timeout=600
 """Many clients change one job at the same time: each succeeds with one log entry, and edits of other jobs do not wait."""
 import collections
-import statistics
+import http.client
+import json
+import signal
 import threading
-import time
 import unittest
+from contextlib import closing
 
-from harness import Node, TestCase
+from harness import DEADLINE_S, Node, TestCase
 from members import QUIET, Cluster, write
 
 CLIENTS, EDITS = 50, 10
 
 
 class Clients:
-    """Threads that call `change(client, number)` repeatedly; collects the responses and their times."""
+    """Threads that call `change(client, number)` repeatedly; collects the responses."""
 
     def __init__(self, count, each, change):
-        self.answers, self.seconds = [], []
+        self.answers = []
         self.threads = [threading.Thread(target=self.work, args=(client, each, change)) for client in range(count)]
         for thread in self.threads:
             thread.start()
 
     def work(self, client, each, change):
         for number in range(each):
-            began = time.monotonic()
             self.answers.append(change(client, number))
-            self.seconds.append(time.monotonic() - began)
-
-    def are_busy(self):
-        return any(t.is_alive() for t in self.threads)
 
     def join(self):
         for thread in self.threads:
@@ -40,20 +37,32 @@ class Edits(TestCase):
     def test_puts_of_one_job(self):
         with Node() as node:
             job = node.create(name="hot", **QUIET)
-            node.create(name="cold", **QUIET)
-            before, cold = node.metric("chronos_raft_commit_index"), []
+            before = node.metric("chronos_raft_commit_index")
             clients = Clients(CLIENTS, EDITS, lambda client, number: node.put(
                 "/api/v1/jobs/hot", {"name": "hot", "description": f"{client}-{number}", **QUIET}))
-            while clients.are_busy():
-                began = time.monotonic()
-                self.assertEqual(node.put("/api/v1/jobs/cold", {"name": "cold", **QUIET}).status, 200)
-                cold.append(time.monotonic() - began)
             self.assertEqual(clients.join(), {200: CLIENTS * EDITS})
             entries = node.metric("chronos_raft_commit_index") - before
-            self.assertLessEqual(entries, 1.02 * (CLIENTS * EDITS + len(cold)))
+            self.assertLessEqual(entries, 1.02 * CLIENTS * EDITS)
             versions = sorted(a.json["version"] for a in clients.answers)
             self.assertEqual(versions, list(range(job["version"] + 1, job["version"] + 1 + CLIENTS * EDITS)))
-            self.assertLess(statistics.median(cold), statistics.median(clients.seconds) / 3)  # it does not wait with the others
+
+    def test_an_edit_of_another_job_overtakes_those_that_wait(self):
+        """The node finds all requests at once, and that for the other job last."""
+        with Node() as node:
+            names = ["hot"] * CLIENTS + ["cold"]
+            connections = [self.enterContext(closing(http.client.HTTPConnection("127.0.0.1", node.port, timeout=DEADLINE_S))) for _ in names]
+            for connection in connections:
+                connection.connect()
+            for name in ("hot", "cold"):
+                node.create(name=name, **QUIET)
+            node.process.send_signal(signal.SIGSTOP)
+            for number, (name, connection) in enumerate(zip(names, connections)):
+                connection.request("PATCH", f"/api/v1/jobs/{name}", json.dumps({"description": str(number)}), {"Content-Type": "application/json"})
+            node.process.send_signal(signal.SIGCONT)
+            answers = [connection.getresponse() for connection in connections]
+            self.assertEqual({answer.status for answer in answers}, {200})
+            *hot, cold = (int(answer.headers["X-Chronos-Applied-Index"]) for answer in answers)
+            self.assertLess(cold, max(hot))
 
     def test_patches_are_merged(self):
         with Node() as node:

@@ -4,9 +4,9 @@ import http.client
 import json
 import socket
 import threading
-import time
 import unittest
 
+from clock import Clock
 from harness import DEADLINE_S, Node, TestCase, wait_for
 from members import QUIET, Cluster, write
 from test_https import HttpsCase
@@ -136,21 +136,14 @@ class Events(TestCase):
                 self.assertEqual(node.wait_exit(), 0)
 
     def test_comments(self):
-        with Node() as node, Listener(node, "?topic=job") as listener:
+        with Clock() as clock, Node(clock=clock) as node, Listener(node, "?topic=job") as listener:
             node.create(name="a", schedule="@manually", command="true")
             listener.until(is_job("a"))
-            before = time.monotonic()
-
-            def later():
-                time.sleep(16)  # one comment comes every 15 s
-                node.create(name="b", schedule="@manually", command="true")
-
-            worker = threading.Thread(target=later)
-            worker.start()
+            clock.step(15)  # the interval of comments
+            while not (line := listener.answer.readline()).startswith(b":"):
+                self.assertTrue(line, "the stream has ended")
+            node.create(name="b", schedule="@manually", command="true")
             listener.until(is_job("b"))
-            worker.join()
-            self.assertGreaterEqual(listener.comments, 1)
-            self.assertGreater(time.monotonic() - before, 15)
 
 
 def staying_id(listener):

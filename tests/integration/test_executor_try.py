@@ -1,7 +1,6 @@
 """Configs that run once without a job."""
 # ctest: timeout=120
 import threading
-import time
 import unittest
 
 from harness import Node, TestCase, wait_for
@@ -37,21 +36,21 @@ class TryTest(TestCase):
         self.problem(self.ask("nothing", config={}), 404, "NOT_FOUND")
 
     def test_time_and_number_have_limits(self):
-        late = self.ask(config={"command": "sleep 30"}, timeout="1s").json
+        late = self.ask(config={"command": "sleep 600"}, timeout="1s").json
         self.assertEqual((late["status"], late["reason"]), ("timeout", "timeout"))
         self.problem(self.ask(config={"command": "true"}, timeout=f"{TRIAL_MS_MAX + 1000}ms"), 422, "INVALID", field="/timeout")
-        slow = [threading.Thread(target=self.ask, kwargs={"config": {"command": "sleep 4"}}) for _ in range(TRIALS_MAX)]
+        started, gate = self.node.work / "started", self.node.work / "gate"
+        started.touch()
+        waits = {"command": f"echo >> {started}; until [ -e {gate} ]; do sleep 0.05; done"}
+        slow = [threading.Thread(target=self.ask, kwargs={"config": waits, "timeout": f"{TRIAL_MS_MAX}ms"}) for _ in range(TRIALS_MAX)]
         for thread in slow:
             thread.start()
-        self.problem(wait_for(lambda: self.refused(), "the limit"), 503, "OVERLOADED")
+        wait_for(lambda: started.stat().st_size == TRIALS_MAX, "all trials to start")
+        self.problem(self.ask(config={"command": "true"}), 503, "OVERLOADED")
+        gate.touch()
         for thread in slow:
             thread.join()
-        self.assertIsNone(self.refused())
-
-    def refused(self):
-        time.sleep(0.05)
-        answer = self.ask(config={"command": "true"})
-        return answer if answer.status != 200 else None
+        self.assertEqual(self.ask(config={"command": "true"}).status, 200)
 
 
 if __name__ == "__main__":

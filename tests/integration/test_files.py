@@ -3,7 +3,6 @@
 import itertools
 import json
 import re
-import time
 import unittest
 
 from ctl import DIFFERENT, REFUSED, CtlCase
@@ -146,11 +145,14 @@ class Order(FilesCase):
 
 
 class Finished(FilesCase):
+    has_clock = True
+
     def test_an_unchanged_file_starts_nothing(self):
         jobs = [job("max_runs", schedule="@every 1s", max_runs=1),
-                job("ended", schedule=f"@at {rfc3339(time.time() + 3)}"),
+                job("ended", schedule=f"@at {rfc3339(self.clock.now() + 600)}"),
                 job("failures", schedule="@every 1s", command="false", disable_on_failure=1, retry_policy={"max_attempts": 1})]
         self.run_file("apply", jobs)
+        self.clock.step(600)
         for one in jobs:
             self.disabled(one["name"], one["name"])
         for file in (jobs, [{**one, "enabled": True} for one in jobs]):
@@ -192,6 +194,8 @@ class Finished(FilesCase):
 
 
 class RoundTrip(FilesCase):
+    has_clock = True
+
     def assert_same_after_import(self, calendars=()):
         for form in ("yaml", "json"):
             text = self.out("job", "export", "-o", form)
@@ -212,12 +216,13 @@ class RoundTrip(FilesCase):
         self.assertEqual(after, before)
 
     def test_times_that_are_over(self):
-        soon = rfc3339(time.time() + 4)
+        soon = rfc3339(self.clock.now() + 600)
         self.node.put("/api/v1/calendars/days", {"days": ["12-25"]})
         self.run_file("apply", [job("at", schedule=f"@at {soon}"), job("until", schedule="@every 1s", end_at=soon),
                                 job("repeat", schedule=f"R1/{soon}/PT1H"), job("list", schedule=[f"@at {soon}", "0 0 1 1 *"]),
                                 job("manual", end_at=soon), job("calendar", schedule="@daily", only="days")])
         self.node.put("/api/v1/calendars/days", {"days": ["2020-01-01"]})
+        self.clock.step(600)
         for name in ("at", "until"):
             self.disabled(name, "ended")
         wait_for(lambda: self.job("list")["last_run"], "the time to pass")

@@ -3,7 +3,6 @@
 cluster of their own."""
 import re
 import signal
-import time
 import unittest
 
 from harness import BACKEND, TestCase, wait_for
@@ -128,9 +127,7 @@ class Invited(TestCase):
             node = self.untold(4).start()
             self.assertEqual(len(node.status()["peers"]), 1)
             follower, = cluster.followers()  # any node may get the request
-            began = time.monotonic()
             answer = self.invite(follower, node)
-            print(f"    joined after {time.monotonic() - began:.1f} s", flush=True)
             self.assertEqual(answer.status, 200, answer)
             self.assertIn(node.name, [p["id"] for p in answer.json["peers"]])
             node.port = int(wait_for(lambda: re.findall(r"listening address=\S+ port=(\d+)", node.log())[1:], "it to listen again")[0])

@@ -2,14 +2,15 @@
 """chronosctl job check, on a node without a sandbox. test_manual_sandbox.py has the service."""
 import json
 import os
-import time
 import unittest
 
 from ctl import REFUSED, RUN_FAILED, CtlCase
-from harness import wait_for
+from harness import rfc3339, wait_for
 
 
 class Check(CtlCase):
+    has_clock = True
+
     def test_it_names_what_is_missing_and_runs_nothing(self):
         script = str(self.file("script", "#!/no/python\n"))
         os.chmod(script, 0o755)
@@ -48,9 +49,10 @@ class Check(CtlCase):
         self.assertEqual(self.out("execution", "list", "-o", "name"), "")
 
     def test_jobs_that_are_not_meant_to_run_now(self):
-        end = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 4))
+        end = rfc3339(int(self.clock.now()) + 600)
         ending = {"name": "b", "schedule": "* * * * * *", "command": "no-such", "end_at": end, "tags": {"migrate": "unfinished"}}
         self.node.create(**ending)
+        self.clock.step(600)
         wait_for(lambda: not self.job("b")["enabled"], "the end of the job")
         jobs = json.dumps([{"name": "a", "schedule": "@daily", "command": "no-such", "enabled": False}, ending,
                            {"name": "p", "schedule": "@daily", "command": "true"},

@@ -3,14 +3,15 @@
 import os
 import signal
 import tempfile
-import time
 import unittest
 from pathlib import Path
 
+from clock import Clock
 from harness import TestCase, instant, wait_for
-from members import Cluster, Member, write
+from members import Cluster, write
 
-LEASE = "  lease_timeout: 5s"
+LEASE = "  lease_timeout: 5s"  # where the other nodes must see it end; a step of the clock would cause an election
+LONG_LEASE, LONG_LEASE_S = "  lease_timeout: 10m", 600
 
 
 def is_alive(pid):
@@ -28,7 +29,7 @@ class Pids:
         folder = tempfile.TemporaryDirectory(prefix="chronos-test-")
         case.addCleanup(folder.cleanup)
         self.path = os.path.join(folder.name, "starts")
-        self.command = f"echo $CHRONOS_NODE_ID $CHRONOS_ATTEMPT $$ $CHRONOS_EXECUTION_ID >> {self.path}; exec sleep 100"
+        self.command = f"echo $CHRONOS_NODE_ID $CHRONOS_ATTEMPT $$ $CHRONOS_EXECUTION_ID >> {self.path}; exec sleep 1000"
 
     def read(self):
         try:
@@ -59,7 +60,7 @@ class Leases(TestCase):
 
     def test_a_result_that_waits_for_a_majority(self):
         """The run ends while the followers are stopped, and its node is killed: the node reports the result after its next start."""
-        with Cluster(extra=LEASE) as cluster, tempfile.TemporaryDirectory(prefix="chronos-test-") as folder:
+        with Cluster() as cluster, tempfile.TemporaryDirectory(prefix="chronos-test-") as folder:
             leader, starts, go = cluster.leader(), Path(folder) / "starts", Path(folder) / "go"
             write(leader, name="once", schedule="@manually", placement="leader",
                   command=f"echo x >> {starts}; until [ -e {go} ]; do sleep 0.01; done")
@@ -113,13 +114,13 @@ class Leases(TestCase):
 
     def test_all_nodes_start_again(self):
         """What was due meanwhile starts: no run goes to a process that has ended."""
-        with Cluster(extra=LEASE) as cluster:
+        with Clock() as clock, Cluster(clock=clock) as cluster:
             for number in range(10):
                 write(cluster.leader(), name=f"due-{number}", schedule="@every 1s", command="true", on_node_loss="fail")
             for node in cluster.nodes:
                 node.kill9()
-            killed = time.time()
-            time.sleep(2)  # some runs are due
+            killed = clock.now()
+            clock.step(2)  # some runs are due
             for node in cluster.nodes:
                 node.begin()
             cluster.settle()
@@ -129,7 +130,7 @@ class Leases(TestCase):
                 self.assertEqual([run for run in cluster.leader().executions(job, status="lost") if instant(run["scheduled_time"]) > killed], [])
 
     def test_a_dead_node_gets_no_runs(self):
-        with Cluster(extra=LEASE) as cluster:
+        with Cluster(extra=LONG_LEASE) as cluster:
             dead = cluster.followers()[0]
             job = write(cluster.leader(), name="quick", schedule="@manually", command="echo $CHRONOS_NODE_ID", concurrency="allow")
             dead.kill9()
@@ -140,24 +141,24 @@ class Leases(TestCase):
 
     def test_a_node_that_nobody_answers_ends_its_runs(self):
         pids = Pids(self)
-        with Cluster(extra=LEASE) as cluster:
+        with Clock() as clock, Cluster(extra=LONG_LEASE, clock=clock) as cluster:
             _, _, node, pid = self.long_run(cluster, pids)
             for other in cluster.nodes:
                 if other is not node:
                     other.kill9()
-            killed = time.monotonic()
+            clock.step(LONG_LEASE_S - 1)  # the others wait for a tenth more before they take over
             wait_for(lambda: not is_alive(pid), "the run to be ended")
-            self.assertLess(time.monotonic() - killed, 5.5)  # the lease; the others wait for a tenth more before they take over
             self.assertIn("no leader has answered for almost the lease time", node.log())
 
     def test_a_run_that_goes_on_without_a_lease(self):
         pids = Pids(self)
-        with Cluster(extra=LEASE) as cluster:
+        with Clock() as clock, Cluster(extra=LONG_LEASE, clock=clock) as cluster:
             _, execution, node, pid = self.long_run(cluster, pids, on_lease_loss="continue")
             wait_for(lambda: cluster.leader().execution(execution)["status"] == "running", "the cluster to know of the start")
             others = [other for other in cluster.nodes if other is not node]
             for other in others:
                 other.kill9()
+            clock.step(LONG_LEASE_S)
             wait_for(lambda: "no leader has answered for almost the lease time" in node.log(), "the lease to be over")
             for other in others:
                 other.begin()
@@ -215,10 +216,10 @@ class Leases(TestCase):
 
     def test_a_node_that_is_alone_needs_nobody(self):
         pids = Pids(self)
-        with Cluster(size=1, extra=LEASE) as cluster:
+        with Clock() as clock, Cluster(size=1, extra=LONG_LEASE, clock=clock) as cluster:
             _, execution, node, pid = self.long_run(cluster, pids, on=cluster.nodes[0])
             os.kill(node.process.pid, signal.SIGSTOP)
-            time.sleep(7)  # longer than its lease, which is part of the test
+            clock.step(2 * LONG_LEASE_S)
             os.kill(node.process.pid, signal.SIGCONT)
             quick = write(node, name="quick", schedule="@manually", command="true")
             self.assertEqual(node.ended(node.trigger(quick["id"])["id"])["status"], "success")

@@ -8,7 +8,9 @@ import random
 import threading
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
+from clock import Clock
 from harness import Node, TestCase, rfc3339, wait_for
 
 JOBS = "/api/v1/jobs"
@@ -75,12 +77,14 @@ class MinIndexTest(ListCase):
             self.assertEqual(answer.status, 200, answer)
 
     def test_an_entry_that_does_not_come(self):
-        begin = time.monotonic()
-        answer = self.node.get(f"{JOBS}?consistent=true", headers={"X-Chronos-Min-Index": "999999999"})
-        self.problem(answer, 503, "NOT_READY", "X-Chronos-Min-Index")
-        self.assertEqual(answer.headers["Retry-After"], "1")
-        self.assertTrue(3.5 < time.monotonic() - begin < 15)
-        self.assertEqual(self.node.get("/health", headers={"X-Chronos-Min-Index": "999999999"}).status, 200)
+        never = {"X-Chronos-Min-Index": "999999999"}
+        with Clock() as clock, Node(clock=clock) as node, ThreadPoolExecutor(1) as pool:
+            begin, read = clock.now(), pool.submit(node.get, f"{JOBS}?consistent=true", headers=never)
+            clock.step_until(read.done, "the read to give up", step_s=0.25)
+            self.assertGreater(clock.now() - begin, 3.5)
+        self.problem(read.result(), 503, "NOT_READY", "X-Chronos-Min-Index")
+        self.assertEqual(read.result().headers["Retry-After"], "1")
+        self.assertEqual(self.node.get("/health", headers=never).status, 200)
 
     def test_values(self):
         for value in ("x", "-1", "1.5", "9" * 19, "1 2"):
@@ -93,7 +97,7 @@ class RunListTest(ListCase):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        for name, team, command in (("good", "a", "true"), ("bad", "b", "exit 3"), ("long", "b", "sleep 60")):
+        for name, team, command in (("good", "a", "true"), ("bad", "b", "exit 3"), ("long", "b", "sleep 600")):
             cls.node.create(name=name, schedule="@manually", command=command, tags={"team": team, "x": "y z"})
         cls.good = cls.node.ended(cls.node.trigger("good")["id"])
         cls.bad = cls.node.ended(cls.node.trigger("bad")["id"])
@@ -199,7 +203,7 @@ class JobListTest(ListCase):
         self.assertNotIn("follows", self.list("last_status=failed"))
         self.node.ended(self.node.trigger("follows")["id"])
         self.assertEqual(self.list("last_status=failed")[0], "follows")
-        self.node.patch(f"{JOBS}/follows", {"command": "true", "schedule": f"@at {rfc3339(time.time() + 60)}"})
+        self.node.patch(f"{JOBS}/follows", {"command": "true", "schedule": f"@at {rfc3339(time.time() + 1800)}"})
         self.assertEqual(self.list("sort=next_run")[0], "follows")
         self.node.ended(self.node.trigger("follows")["id"])
         self.assertNotIn("follows", self.list("last_status=failed"))
