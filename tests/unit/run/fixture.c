@@ -17,8 +17,6 @@ const struct node_options node_defaults = {
     .replicated_bytes = 1024,
     .captured_bytes = 1 << 20,
     .grace_ms = 1000,
-    .write_off_ms = 5000,
-    .wedged_ms = 5000,
     .retention_ms = INT64_C(7) * 24 * 3600 * 1000,
 };
 
@@ -70,20 +68,6 @@ void remove_directory(const char *directory)
 
 /* --- start and stop --- */
 
-_Atomic int64_t clock_shift_ms;
-
-static int64_t wall_ms(void *arg)
-{
-    return clock_system.wall_ms(arg);
-}
-
-static uint64_t monotonic_ns(void *arg)
-{
-    return clock_system.monotonic_ns(arg) + (uint64_t)clock_shift_ms * 1000000;
-}
-
-static const struct clock shifted_clock = {wall_ms, monotonic_ns, NULL};
-
 static void no_changes(void *arg, const struct state_changes *changes, struct state_position applied)
 {
     (void)arg;
@@ -110,7 +94,7 @@ static void open_runner(struct node *node, const struct node_options *options)
     cJSON_AddStringToObject(probe_options, "journal", node->journal);
     const cJSON *const executor_options[] = {probe_options};
     struct runner_config config = {.loop = &node->loop,
-                                   .clock = &shifted_clock,
+                                   .clock = &clock_system,
                                    .node_id = NODE,
                                    .data_dir = node->directory,
                                    .backend = backend(),
@@ -124,8 +108,7 @@ static void open_runner(struct node *node, const struct node_options *options)
                                    .captured_output_bytes = options->captured_bytes,
                                    .output_retention_ms = options->retention_ms};
     OK(runner_new(&config, &node->runner, &failure));
-    node->runner->write_off_ms = options->write_off_ms;
-    node->runner->wedged_ms = options->wedged_ms;
+    node->runner->write_off_ms = node->runner->wedged_ms = node->runner->commit_wait_ms = NODE_PATIENCE_MS;
     cJSON_Delete(probe_options);
 }
 
@@ -198,6 +181,7 @@ static void on_stopped(void *arg)
 
 void node_stop(struct node *node)
 {
+    node->runner->commit_wait_ms = 50;
     cluster_stop(node->cluster, on_stopped, node);
     node_wait(node, node->stopped);
 }

@@ -30,12 +30,13 @@ struct node {
 
 struct node_options {
     uint32_t replicated_bytes;
-    int64_t captured_bytes, grace_ms, write_off_ms, wedged_ms, retention_ms;
+    int64_t captured_bytes, grace_ms, retention_ms;
     int64_t lease_ms; /* 0: no lease needed; otherwise the test grants it, because this cluster sends no beats */
 };
 extern const struct node_options node_defaults;
-/* How far the runner's monotonic clock is ahead of the loop's. */
-extern _Atomic int64_t clock_shift_ms;
+/* The runner's write_off_ms, wedged_ms and commit_wait_ms, so that it does not give up a thread that a busy machine
+ * holds back. A test shortens one of them while an executor or the cluster is sure not to answer. */
+enum { NODE_PATIENCE_MS = 3600 * 1000 };
 
 const struct plugin_component *backend(void);
 void temporary_directory(char out[256]);

@@ -6,31 +6,21 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "stepped.h"
+
 struct fixture {
     char directory[256];
     struct node node;
 };
 
-static int setup_with(void **state, const struct node_options *options)
+static int setup(void **state)
 {
     struct fixture *f = calloc(1, sizeof *f);
     assert_non_null(f);
     temporary_directory(f->directory);
-    node_open(&f->node, f->directory, options);
+    node_open(&f->node, f->directory, &node_defaults);
     *state = f;
     return 0;
-}
-
-static int setup(void **state)
-{
-    return setup_with(state, &node_defaults);
-}
-
-static int setup_hasty(void **state)
-{
-    struct node_options options = node_defaults;
-    options.wedged_ms = 100;
-    return setup_with(state, &options);
 }
 
 static int teardown(void **state)
@@ -341,6 +331,8 @@ static void test_table_is_bounded(void **state)
     attempts_deinit(&attempts);
 }
 
+/* The runner does not know the attempts that fill the queue, so it must not give them back, as it would after
+ * wedged_ms. */
 static void test_queue_is_bounded(void **state)
 {
     struct node *node = &((struct fixture *)*state)->node;
@@ -403,6 +395,8 @@ static void test_wedged(void **state)
     struct id first = node_trigger(node, &hanging, NULL);
     node_wait(node, journal_has(node, "job=hanging"));
     struct id second = node_trigger(node, &quick, NULL);
+    node->runner->wedged_ms = WEDGED_MS;
+    stepped_loop_step(&node->loop, WEDGED_MS + WATCH_MS);
     node_wait(node, run_in_phase(node, &second, PHASE_READY)); /* given back, because it never started */
     assert_int_equal(run_open(node, &second).reason, REASON_EXECUTOR_FAILED);
     assert_int_equal(stats_of(node).wedged_instances, 1);
@@ -426,6 +420,9 @@ static void test_start_that_hangs_times_out(void **state)
                    "\"executor\":\"probe\",\"timeout\":\"200ms\",\"config\":{\"act\":\"hang\",\"gate\":\"%s\"}", gate);
     struct id job = node_job(node, "hanging", members);
     struct id run = node_trigger(node, &job, NULL);
+    node_wait(node, journal_has(node, "job=hanging"));
+    node->runner->wedged_ms = 100;
+    stepped_loop_step(&node->loop, WATCH_MS);
     node_wait(node, run_ended(node, &run));
     assert_int_equal(run_outcome(node, &run), RUN_TIMEOUT);
     gate_open(node, "hang");
@@ -525,8 +522,8 @@ int main(void)
         cmocka_unit_test(test_table_is_bounded),
         cmocka_unit_test_setup_teardown(test_queue_is_bounded, setup, teardown),
         cmocka_unit_test_setup_teardown(test_cache_bounds_bytes, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_wedged, setup_hasty, teardown),
-        cmocka_unit_test_setup_teardown(test_start_that_hangs_times_out, setup_hasty, teardown),
+        cmocka_unit_test_setup_teardown(test_wedged, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_start_that_hangs_times_out, setup, teardown),
         cmocka_unit_test_setup_teardown(test_broken_instance, setup, teardown),
         cmocka_unit_test_setup_teardown(test_validate, setup, teardown),
         cmocka_unit_test_setup_teardown(test_bad_configuration, setup, teardown),

@@ -16,7 +16,6 @@ static int setup(void **state)
     struct fixture *f = calloc(1, sizeof *f);
     assert_non_null(f);
     options.grace_ms = 20;
-    options.write_off_ms = 50;
     temporary_directory(f->directory);
     node_open(&f->node, f->directory, &options);
     *state = f;
@@ -85,6 +84,7 @@ static void test_success_that_raced_the_timeout(void **state)
 static void test_stubborn_is_written_off(void **state)
 {
     struct node *node = &((struct fixture *)*state)->node;
+    node->runner->write_off_ms = 50;
     struct id run = start(node, "stubborn", ",\"timeout\":\"50ms\"");
     node_wait(node, run_ended(node, &run));
     check_end(node, &run, RUN_TIMEOUT, "the executor did not end the run in time");
@@ -118,6 +118,7 @@ static void test_stubborn_cancel(void **state)
     struct node *node = &((struct fixture *)*state)->node;
     struct id run = start(node, "stubborn", "");
     node_wait(node, run_in_phase(node, &run, PHASE_RUNNING));
+    node->runner->write_off_ms = 50;
     node_cancel(node, &run);
     node_wait(node, run_ended(node, &run));
     check_end(node, &run, RUN_CANCELLED, "the executor did not end the run in time");

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "stepped.h"
+
 struct fixture {
     char directory[256];
     struct node node;
@@ -15,7 +17,6 @@ static int setup(void **state)
     struct fixture *f = calloc(1, sizeof *f);
     assert_non_null(f);
     options.grace_ms = 20;
-    options.write_off_ms = 50;
     temporary_directory(f->directory);
     node_open(&f->node, f->directory, &options);
     *state = f;
@@ -71,8 +72,11 @@ static void test_cancels_after_the_timeout(void **state)
     struct node *node = &((struct fixture *)*state)->node;
     struct id polite = start(node, "wait"), stubborn = start(node, "stubborn");
     node_wait(node, run_in_phase(node, &polite, PHASE_RUNNING) && run_in_phase(node, &stubborn, PHASE_RUNNING));
-    node_drain(node, 30);
-    assert_int_equal(journal_count(node, "cancel reason=4 grace=20\n"), 2);
+    node_begin_drain(node, 30);
+    node_wait(node, journal_count(node, "cancel reason=4 grace=20\n") == 2 && node->runner->active == 1);
+    assert_false(node->drained);
+    stepped_loop_step(&node->loop, NODE_PATIENCE_MS + 20); /* writes off the stubborn one */
+    node_wait(node, node->drained);
     struct id runs[] = {polite, stubborn};
     for (int i = 0; i < 2; i++) { /* treated as lost with the node: taken over after the restart */
         struct open_run run = run_open(node, &runs[i]);
@@ -137,7 +141,6 @@ static void test_cluster_takes_nothing_back(void **state)
     node_wait(node, journal_has(node, "job=hang"));
     struct id queued = start(node, "succeed");
     node_stop(node);
-    node->runner->commit_wait_ms = 300;
     node_begin_drain(node, 20000);
     gate_open(node, "hang"); /* only now, because the executor would start the waiting one */
     node_wait(node, node->drained);
@@ -158,7 +161,6 @@ static void test_cluster_takes_no_reports(void **state)
     node_wait(node, run_in_phase(node, &running, PHASE_RUNNING));
     node_stop(node);
     gate_open(node, "wait");
-    node->runner->commit_wait_ms = 300;
     node_drain(node, 20000);
     assert_true(run_in_phase(node, &running, PHASE_RUNNING));
     node_close(node);
@@ -166,6 +168,13 @@ static void test_cluster_takes_no_reports(void **state)
     node_open(node, f->directory, &node_defaults); /* from the outbox */
     assert_true(run_ended(node, &running));
     assert_int_equal(run_outcome(node, &running), RUN_SUCCESS);
+}
+
+static bool is_drained_after(struct node *node, int64_t ms)
+{
+    if (!node->drained)
+        stepped_loop_step(&node->loop, ms);
+    return node->drained;
 }
 
 /* As on a full disk, where accepted proposals never get a result. */
@@ -178,10 +187,11 @@ static void test_reports_are_not_waited_for_for_ever(void **state)
     assert_non_null(held);
     held->number = ++reports->last_number;
     OK(map_put(&reports->in_flight, &held->number, sizeof held->number, held, NULL));
-    node->runner->commit_wait_ms = 300;
-    int64_t began_ms = runner_now_ms(node->runner); /* the clock that measures the wait, in whole milliseconds */
-    node_drain(node, 20000);
-    assert_true(runner_now_ms(node->runner) - began_ms >= 300);
+    int64_t began_ms = runner_now_ms(node->runner);
+    node_begin_drain(node, 20000);
+    node_wait(node, node->withdrawn);
+    node_wait(node, is_drained_after(node, NODE_PATIENCE_MS / 10));
+    assert_true(runner_now_ms(node->runner) - began_ms >= NODE_PATIENCE_MS);
     assert_true(reports_in_flight(node->runner));
 }
 

@@ -2,6 +2,7 @@
 #include "fixture.h"
 
 #include <pthread.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -285,20 +286,37 @@ static void test_output_on_its_way(void **state)
     assert_int_equal(size, 100000);
 }
 
-static int64_t used_cpu_ms(void)
+/* How often the other threads have begun to wait. -1: one of them is not waiting. */
+static long count_waits(void)
 {
-    struct timespec used;
-    assert_int_equal(clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used), 0);
-    return (int64_t)used.tv_sec * 1000 + used.tv_nsec / 1000000;
+    glob_t threads;
+    long count = 0;
+    assert_int_equal(glob("/proc/self/task/*/status", 0, NULL, &threads), 0);
+    for (size_t i = 0; i < threads.gl_pathc && count >= 0; i++) {
+        static const char waits[] = "\nvoluntary_ctxt_switches:";
+        struct buffer status;
+        if (atoi(threads.gl_pathv[i] + strlen("/proc/self/task/")) == getpid())
+            continue;
+        buffer_init(&status, 1 << 16);
+        OK(file_read(threads.gl_pathv[i], &status, &failure));
+        const char *number = strstr(status.data, waits);
+        assert_non_null(number);
+        count = strstr(status.data, "State:\tS") != NULL ? count + atol(number + strlen(waits)) : -1;
+        buffer_deinit(&status);
+    }
+    globfree(&threads);
+    return count;
 }
 
-/* Measures the processor time that the process uses while idle, so it needs a fixed duration. */
+/* A thread that spins or polls is never in the same wait at two looks. */
 static void assert_sleeps(void)
 {
-    const struct timespec while_idle = {.tv_nsec = 300000000};
-    int64_t before_ms = used_cpu_ms();
-    assert_int_equal(nanosleep(&while_idle, NULL), 0);
-    assert_true(used_cpu_ms() - before_ms < 60);
+    const struct timespec between_looks = {.tv_nsec = 50000000};
+    const uint64_t until = uv_hrtime() + UINT64_C(20000000000);
+    for (long before = -1, count; (count = count_waits()) < 0 || count != before; before = count) {
+        assert_true(uv_hrtime() < until);
+        assert_int_equal(nanosleep(&between_looks, NULL), 0);
+    }
 }
 
 static void test_sleeps_without_retention(void **state)

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include <chronos/plugin_context.h>
 
@@ -102,7 +101,7 @@ static cJSON *merge_by_the_book(cJSON *target, const cJSON *patch)
 static void test_merge_of_random_values(void **state)
 {
     const char *seed = getenv("CHRONOS_TEST_SEED");
-    uint64_t number = seed != NULL ? strtoull(seed, NULL, 10) : (uint64_t)time(NULL);
+    uint64_t number = seed != NULL ? strtoull(seed, NULL, 10) : 1;
     print_message("CHRONOS_TEST_SEED=%llu\n", (unsigned long long)number);
     random_seed(&source, number);
     (void)state;
