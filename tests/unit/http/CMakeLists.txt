@@ -14,6 +14,11 @@ if(NOT CHRONOS_ONLY_TESTS) # they also check the memory of a connection, which a
 endif()
 chronos_unit_test(http_secure SOURCES test_secure.c harness.c ../tls/certificates.c USES chronos_http)
 target_compile_definitions(test_http_secure PRIVATE HARNESS_TLS=true)
+foreach(test http_limits https_limits http_stream https_stream http_secure)
+  target_sources(test_${test} PRIVATE still_clock.c)
+  target_link_libraries(test_${test} PRIVATE chronos_stepped_clock)
+  target_link_options(test_${test} PRIVATE -Wl,--wrap=timer_now_ms,--wrap=clock_monotonic_ns)
+endforeach()
 
 # Not a test: measures the server together with wrk (see bench_server.c).
 add_executable(http_bench_server EXCLUDE_FROM_ALL bench_server.c)

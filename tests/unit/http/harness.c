@@ -71,8 +71,10 @@ static void answer_large(struct harness *h, const struct http_request *request)
     size_t size = strtoul(text, NULL, 10);
     char *body = malloc(size);
     assert_non_null(body);
-    for (size_t i = 0; i < size; i++)
-        body[i] = (char)('a' + i % 23);
+    for (size_t i = 0; i < size && i < 23; i++)
+        body[i] = (char)('a' + i);
+    for (size_t filled = 23; filled < size; filled *= 2)
+        memcpy(body + filled, body, filled < size - filled ? filled : size - filled);
     bool is_copied = http_query_get(request, "copy", text, sizeof text, &status);
     struct http_response response = {
         .status = 200, .content_type = "text/plain", .body = {body, size}, .body_owned = is_copied ? NULL : body};
@@ -389,6 +391,19 @@ bool client_send(struct harness *h, struct client *c, const void *data, size_t s
         size -= (size_t)n;
     }
     return true;
+}
+
+void client_deliver(struct harness *h, struct client *c, const void *data, size_t size)
+{
+    assert_true(client_shake(h, c));
+    harness_settle(h);
+    const uint64_t before = c->ssl != NULL ? BIO_number_written(SSL_get_wbio(c->ssl)) : 0;
+    uint64_t expected = harness_stats(h).bytes_in;
+    assert_true(client_send(h, c, data, size));
+    expected += c->ssl != NULL ? BIO_number_written(SSL_get_wbio(c->ssl)) - before : size;
+    for (const uint64_t deadline = now_ms() + 30000; harness_stats(h).bytes_in < expected; harness_step(h, -1, 100))
+        assert_true(now_ms() < deadline);
+    harness_settle(h);
 }
 
 void client_send_bytewise(struct harness *h, struct client *c, const void *data, size_t size)

@@ -49,7 +49,12 @@ void harness_step(struct harness *h, int fd, int at_most_ms);
 void harness_settle(struct harness *h); /* runs the loop until nothing is ready */
 void harness_answer(struct harness *h, struct http_token token, const char *text);
 struct http_stats harness_stats(struct harness *h);
-uint64_t now_ms(void);
+uint64_t now_ms(void); /* of the machine, for deadlines that end a hanging test */
+
+/* With still_clock.c the server's time passes only by stepped_clock_step and by this function, which also runs the
+ * loop. The server looks at its deadlines once in HARNESS_TICK_MS. */
+enum { HARNESS_TICK_MS = 500 };
+void harness_pass(struct harness *h, int64_t ms);
 
 /* --- a client --- */
 
@@ -67,6 +72,8 @@ bool client_shake(struct harness *h, struct client *c);
 void client_close(struct client *c);
 /* False: the peer accepts no more. Runs the loop while the socket is full. */
 bool client_send(struct harness *h, struct client *c, const void *data, size_t size);
+/* Returns when the server has received it all. */
+void client_deliver(struct harness *h, struct client *c, const void *data, size_t size);
 /* Sends each byte only after the server has received the one before; stops when the server closes. */
 void client_send_bytewise(struct harness *h, struct client *c, const void *data, size_t size);
 void client_take(struct client *c); /* reads everything that has arrived */

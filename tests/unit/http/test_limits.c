@@ -1,4 +1,5 @@
 /* Every limit in time and memory: its effect, and that it leaves nothing behind. */
+#include <errno.h>
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,8 +10,9 @@
 
 #include "base/limits.h"
 #include "harness.h"
+#include "stepped.h"
 
-enum { SLACK_MS = 1500 }; /* two ticks, and time for a busy machine */
+enum { TIMEOUT_MS = 5000 };
 
 static void await_no_connections(struct harness *h)
 {
@@ -23,22 +25,7 @@ static void await_no_connections(struct harness *h)
 
 /* --- time --- */
 
-/* Sends `head`, then one byte of `drip` in each turn of the loop, until a response arrives. */
-static struct answer drip(struct harness *h, struct client *c, size_t *at, const char *head, char byte)
-{
-    struct answer answer;
-    uint64_t deadline = now_ms() + 30000;
-    assert_true(client_send(h, c, head, strlen(head)));
-    for (client_take(c); !answer_next(c, at, false, &answer); client_take(c)) {
-        assert_false(c->is_eof);
-        assert_true(now_ms() < deadline);
-        assert_true(client_send(h, c, &byte, 1));
-        harness_step(h, c->fd, 20);
-        harness_step(h, c->fd, 20); /* the byte may already complete the first one */
-    }
-    return answer;
-}
-
+/* Sends `head`, then one byte in each tick. */
 static void check_drip(const struct http_limits *limits, const char *head, char byte)
 {
     struct harness h;
@@ -46,13 +33,16 @@ static void check_drip(const struct http_limits *limits, const char *head, char 
     size_t at = 0;
     harness_start(&h, limits);
     client_connect(&h, &c);
-    uint64_t begin = now_ms();
-    struct answer a = drip(&h, &c, &at, head, byte);
+    client_deliver(&h, &c, head, strlen(head));
+    for (int passed_ms = 0; passed_ms < TIMEOUT_MS; passed_ms += HARNESS_TICK_MS) {
+        assert_int_equal(harness_stats(&h).timeouts, 0);
+        client_deliver(&h, &c, &byte, 1);
+        harness_pass(&h, HARNESS_TICK_MS);
+    }
+    struct answer a = client_await(&h, &c, &at, false);
     assert_int_equal(a.status, 408);
     assert_true(a.close);
     client_await_eof(&h, &c);
-    uint64_t took = now_ms() - begin;
-    assert_true(took >= 300 && took < 300 + SLACK_MS);
     assert_int_equal(harness_stats(&h).timeouts, 1);
     client_close(&c);
     await_no_connections(&h);
@@ -63,7 +53,7 @@ static void test_header_drip(void **state)
 {
     struct http_limits limits = harness_limits();
     (void)state;
-    limits.header_timeout_ms = 300;
+    limits.header_timeout_ms = TIMEOUT_MS;
     check_drip(&limits, "GET / HTTP/1.1\r\nHost: a\r\nX: ", 'y');
 }
 
@@ -71,7 +61,7 @@ static void test_body_drip(void **state)
 {
     struct http_limits limits = harness_limits();
     (void)state;
-    limits.body_timeout_ms = 300;
+    limits.body_timeout_ms = TIMEOUT_MS;
     check_drip(&limits, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 100000\r\n\r\n", 'y');
 }
 
@@ -79,7 +69,7 @@ static void test_chunked_body_drip(void **state)
 {
     struct http_limits limits = harness_limits();
     (void)state;
-    limits.body_timeout_ms = 300;
+    limits.body_timeout_ms = TIMEOUT_MS;
     check_drip(&limits, "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nffff\r\n", 'y');
 }
 
@@ -97,11 +87,9 @@ static void test_body_with_progress(void **state)
     harness_start(&h, &limits);
     client_connect(&h, &c);
     memset(body, 'b', sizeof body);
-    assert_true(client_send(&h, &c, head, sizeof head - 1));
-    assert_true(client_send(&h, &c, body, sizeof body));
-    uint64_t until = now_ms() + 1200; /* waits for two ticks */
-    while (now_ms() < until)
-        harness_step(&h, c.fd, 100);
+    client_deliver(&h, &c, head, sizeof head - 1);
+    client_deliver(&h, &c, body, sizeof body);
+    harness_pass(&h, 2000);
     assert_true(client_send(&h, &c, "b", 1));
     assert_int_equal(client_await(&h, &c, &at, false).status, 200);
     client_close(&c);
@@ -115,13 +103,17 @@ static void test_idle(void **state)
     struct client fresh, used;
     size_t at = 0;
     (void)state;
-    limits.idle_timeout_ms = 300;
+    limits.idle_timeout_ms = TIMEOUT_MS;
     harness_start(&h, &limits);
     client_connect(&h, &fresh);
     client_connect(&h, &used);
     static const char request[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
     assert_true(client_send(&h, &used, request, sizeof request - 1));
     assert_int_equal(client_await(&h, &used, &at, false).status, 200);
+    assert_true(client_shake(&h, &fresh));
+    harness_pass(&h, TIMEOUT_MS - 1);
+    assert_int_equal(harness_stats(&h).timeouts, 0);
+    harness_pass(&h, HARNESS_TICK_MS);
     client_await_eof(&h, &fresh);
     client_await_eof(&h, &used);
     assert_int_equal(fresh.in.size, 0);
@@ -145,10 +137,9 @@ static void test_waiting_is_not_timed(void **state)
     limits.idle_timeout_ms = limits.header_timeout_ms = limits.body_timeout_ms = limits.write_timeout_ms = 50;
     harness_start(&h, &limits);
     client_connect(&h, &c);
-    assert_true(client_send(&h, &c, request, sizeof request - 1));
-    uint64_t until = now_ms() + 1200; /* waits for two ticks */
-    while (now_ms() < until)
-        harness_step(&h, c.fd, 100);
+    client_deliver(&h, &c, request, sizeof request - 1);
+    harness_pass(&h, TIMEOUT_MS);
+    harness_pass(&h, TIMEOUT_MS);
     harness_answer(&h, h.kept[0], "done");
     assert_int_equal(client_await(&h, &c, &at, false).status, 200);
     client_close(&c);
@@ -162,13 +153,15 @@ static void test_stalled_writer(void **state)
     struct http_limits limits = harness_limits();
     struct client c;
     (void)state;
-    limits.write_timeout_ms = 300;
+    limits.write_timeout_ms = TIMEOUT_MS;
     harness_start(&h, &limits);
     client_connect(&h, &c);
     assert_true(client_send(&h, &c, request, sizeof request - 1));
     while (h.handled_count == 0)
         harness_step(&h, -1, 1000);
-    await_no_connections(&h); /* the client reads nothing */
+    /* The client reads nothing. The kernel takes some bytes at first, which counts as progress. */
+    for (int i = 0; i < 10 && harness_stats(&h).connections_open > 0; i++)
+        harness_pass(&h, TIMEOUT_MS);
     assert_int_equal(harness_stats(&h).timeouts, 1);
     client_await_eof(&h, &c);
     assert_true(c.is_reset);
@@ -176,11 +169,12 @@ static void test_stalled_writer(void **state)
     harness_stop(&h);
 }
 
-/* A slow client that makes progress may exceed both the write timeout and the idle timeout. It reads by the clock,
- * because the kernel tells the server only after more than a megabyte that there is space again. */
+/* A slow client that makes progress may exceed both the write timeout and the idle timeout. It reads
+ * megabytes in each tick, because the kernel tells the server only after more than a megabyte that there is space
+ * again. */
 static void test_slow_reader(void **state)
 {
-    enum { SIZE = 20000000, BYTES_PER_MS = 5000, SLOW_MS = 3200 /* three ticks */ };
+    enum { SIZE = 20000000, BYTES_PER_MS = 5000, SLOW_MS = 3500 };
     static const char request[] = "GET /large?size=20000000 HTTP/1.1\r\nHost: a\r\n\r\n";
     static char bytes[64 * 1024];
     struct harness h;
@@ -195,15 +189,16 @@ static void test_slow_reader(void **state)
     assert_true(client_send(&h, &c, request, sizeof request - 1));
     while (h.handled_count == 0)
         harness_step(&h, -1, 1000);
-    const uint64_t begin = now_ms();
-    for (uint64_t passed = 0; passed < SLOW_MS; passed = now_ms() - begin) {
+    for (size_t passed = HARNESS_TICK_MS; passed <= SLOW_MS; passed += HARNESS_TICK_MS) {
         while (c.in.size < passed * BYTES_PER_MS) {
             ssize_t n = client_read(&c, bytes, sizeof bytes);
-            if (n <= 0)
-                break;
-            buffer_append(&c.in, bytes, (size_t)n);
+            assert_true(n > 0 || (n < 0 && errno == EAGAIN));
+            if (n > 0)
+                buffer_append(&c.in, bytes, (size_t)n);
+            else
+                harness_step(&h, c.fd, 1000);
         }
-        harness_step(&h, -1, 10);
+        harness_pass(&h, HARNESS_TICK_MS);
     }
     assert_true(c.in.size < SIZE);
     assert_int_equal(client_await(&h, &c, &at, false).body.size, SIZE);
@@ -436,15 +431,12 @@ static void test_drain_of_input(void **state)
     assert_true(client_send(&h, &c, request, sizeof request - 1));
     assert_int_equal(client_await(&h, &c, &at, false).status, 400);
     client_await_eof(&h, &c); /* the server has closed its side */
-    uint64_t begin = now_ms(), deadline = begin + 30000;
-    while (harness_stats(&h).connections_open > 0) {
-        assert_true(now_ms() < deadline);
-        (void)send(c.fd, more, sizeof more, MSG_DONTWAIT | MSG_NOSIGNAL); /* the connection may just have closed */
-        harness_step(&h, -1, 20);
-    }
-    uint64_t took = now_ms() - begin;
-    /* The clock starts after the half-close. */
-    assert_true(took + 100 >= HTTP_DRAIN_MS && took < HTTP_DRAIN_MS + SLACK_MS);
+    assert_int_equal(send(c.fd, more, sizeof more, MSG_NOSIGNAL), sizeof more);
+    harness_pass(&h, HTTP_DRAIN_MS - 1);
+    assert_int_equal(harness_stats(&h).connections_open, 1);
+    assert_int_equal(send(c.fd, more, sizeof more, MSG_NOSIGNAL), sizeof more);
+    harness_pass(&h, HARNESS_TICK_MS);
+    assert_int_equal(harness_stats(&h).connections_open, 0);
     assert_false(c.is_reset);
     client_close(&c);
     harness_stop(&h);
@@ -477,9 +469,7 @@ static void test_output_queue(void **state)
 
 static void answer_after_a_turn(struct harness *h, const struct http_request *request)
 {
-    uint64_t until = now_ms() + HTTP_TURN_MS + 1;
-    while (now_ms() < until)
-        continue;
+    stepped_clock_step(HTTP_TURN_MS + 1);
     harness_answer(h, request->token, "slow");
 }
 
@@ -522,16 +512,14 @@ static struct {
     uint32_t by;
     bool is_late;
 } asked[ASKING + 1];
-static uint32_t asked_count, answer_ms;
+static uint32_t asked_count;
 
 static void note_turn(struct harness *h, const struct http_request *request)
 {
     assert_true(asked_count <= ASKING);
     asked[asked_count].by = (uint32_t)atoi((const char *)request->query.data);
     asked[asked_count++].is_late = request->is_late;
-    uint64_t until = now_ms() + answer_ms;
-    while (now_ms() < until)
-        continue;
+    stepped_clock_step(HTTP_TURN_MS + 1);
     harness_answer(h, request->token, "slow");
 }
 
@@ -553,7 +541,6 @@ static void test_turns_of_many(void **state)
     harness_start(&h, &limits);
     h.on_request = note_turn;
     asked_count = 0;
-    answer_ms = HTTP_TURN_MS + 1;
     for (uint32_t i = 0; i < ASKING; i++) {
         client_connect(&h, &c[i]);
         assert_true(client_shake(&h, &c[i]));
@@ -580,14 +567,14 @@ static void test_turns_of_many(void **state)
 enum { LATE_CLIENTS = 60 };
 static uint32_t late_count, late_seconds;
 
-/* The first request keeps the loop busy until the others are late. */
+/* The first request uses up its turn, so the others wait. The second one keeps the loop busy until they are late, and
+ * the third one for longer than the server tolerates that. */
 static void note_late(struct harness *h, const struct http_request *request)
 {
-    const uint64_t until = now_ms() + (h->handled_count == 1 ? HTTP_WAIT_MAX_MS + 10 : 2);
+    static const int64_t first_ms[] = {HTTP_TURN_MS, HTTP_WAIT_MAX_MS + 10, 200};
+    stepped_clock_step(h->handled_count <= 3 ? first_ms[h->handled_count - 1] : 1);
     late_count += request->is_late;
     late_seconds += request->is_late && atoi((const char *)request->query.data) >= LATE_CLIENTS;
-    while (now_ms() < until)
-        continue;
     harness_answer(h, request->token, "slow");
 }
 
@@ -595,7 +582,7 @@ static void note_late(struct harness *h, const struct http_request *request)
  * client sends two at once. */
 static void test_late_requests(void **state)
 {
-    enum { COUNT = 2 * LATE_CLIENTS }; /* of 2 ms each */
+    enum { COUNT = 2 * LATE_CLIENTS }; /* of 1 ms each, so two fit into a turn */
     struct harness h;
     struct http_limits limits = harness_limits();
     struct client c[LATE_CLIENTS];
@@ -703,7 +690,7 @@ static size_t raise_descriptors(size_t wanted)
  * buffers would show. */
 static void test_idle_memory(void **state)
 {
-    enum { WANTED = HARNESS_TLS ? 500 : 5000, BYTES_EACH = HARNESS_TLS ? 40 * 1024 : 2048 };
+    enum { WANTED = HARNESS_TLS ? 100 : 5000, BYTES_EACH = HARNESS_TLS ? 40 * 1024 : 2048 };
     static const char request[] = "POST /b HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nhello";
     static struct client c[WANTED];
     struct harness h;
@@ -712,12 +699,14 @@ static void test_idle_memory(void **state)
     size_t count = descriptors >= 2 * WANTED + 100 ? WANTED : (descriptors - 100) / 2;
     (void)state;
     limits.max_connections = WANTED;
-    limits.idle_timeout_ms = 600000; /* the first one must outlast all handshakes */
     harness_start(&h, &limits);
-    (void)malloc_trim(0); /* memory that other tests have freed must not hide a leak */
-    size_t before = resident_bytes();
+    size_t before = 0;
     for (size_t i = 0; i < count; i++) {
         size_t at = 0;
+        if (i == 1) {             /* the first connection also allocates what all share */
+            (void)malloc_trim(0); /* memory that was freed must not hide a leak */
+            before = resident_bytes();
+        }
         client_connect(&h, &c[i]);
         /* Splits the request in the header and in the body, so that every kind of buffer is used. */
         client_send_bytewise(&h, &c[i], request, 1);

@@ -15,8 +15,6 @@
 
 #define OK_TAIL "GET /tail HTTP/1.1\r\nHost: a\r\n\r\n"
 
-enum { SLACK_MS = 1500 }; /* two ticks, and time for a busy machine */
-
 static void start(struct harness *h)
 {
     struct http_limits limits = harness_limits();
@@ -107,24 +105,17 @@ static void test_slow_handshake(void **state)
     struct client silent, slow;
     (void)state;
     assert_int_equal(limits.handshake_timeout_ms, HTTP_HANDSHAKE_MS);
-    limits.handshake_timeout_ms = 300;
     harness_start(&h, &limits);
-    uint64_t begin = now_ms();
     client_adopt(&silent, connected_socket(&h));
     client_adopt(&slow, connected_socket(&h));
-    assert_true(client_send(&h, &slow, "\x16\x03\x01\x3f", 4)); /* a message of 16 KiB */
-    uint64_t next = begin; /* of the bytes: without a pause the message would be complete before the deadline */
-    for (client_take(&slow); !slow.is_eof; client_take(&slow)) {
-        assert_true(now_ms() - begin < 30000);
-        if (now_ms() >= next) {
-            (void)client_send(&h, &slow, "\x01", 1); /* fails once the server has closed */
-            next = now_ms() + 5;
-        }
-        harness_step(&h, slow.fd, 5);
+    client_deliver(&h, &slow, "\x16\x03\x01\x3f", 4); /* a message of 16 KiB */
+    for (int passed_ms = 0; passed_ms < HTTP_HANDSHAKE_MS; passed_ms += HARNESS_TICK_MS) {
+        assert_int_equal(harness_stats(&h).timeouts, 0);
+        client_deliver(&h, &slow, "\x01", 1);
+        harness_pass(&h, HARNESS_TICK_MS);
     }
+    client_await_eof(&h, &slow);
     client_await_eof(&h, &silent);
-    uint64_t took = now_ms() - begin;
-    assert_true(took >= 300 && took < 300 + SLACK_MS);
     assert_int_equal(harness_stats(&h).timeouts, 2);
     client_close(&silent);
     client_close(&slow);

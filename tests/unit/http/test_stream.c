@@ -217,8 +217,8 @@ static void test_no_timeout_ends_it(void **state)
     limits.idle_timeout_ms = limits.header_timeout_ms = limits.body_timeout_ms = limits.write_timeout_ms = 100;
     start(&h, &limits);
     ask(&h, &c, HOOK);
-    for (uint64_t end = now_ms() + 1500; now_ms() < end;) /* several ticks of the server */
-        harness_step(&h, -1, 100);
+    for (int i = 0; i < 3; i++)
+        harness_pass(&h, HARNESS_TICK_MS);
     send_text(&h, "still there");
     await_end(&h, &c, "still there\r\n");
     client_close(&c);
