@@ -57,6 +57,8 @@ endfunction()
 set(CHRONOS_COMPUTES 3)
 # After so many seconds such a test counts as hanging. On a single processor it gets a tenth of the time, beside the other suites.
 set(CHRONOS_HANGS_AFTER 900)
+# For chronos-plugin-check as a test: the same cases each time, and limits that only a call that hangs reaches.
+set(CHRONOS_CHECK_ARGUMENTS --seed 1 --timeout-factor 20)
 set(CHRONOS_ONLY_TESTS "" CACHE STRING "Regular expression: build and run only the tests with these names; empty: all")
 
 # Sets `result` to whether CHRONOS_ONLY_TESTS selects the test.

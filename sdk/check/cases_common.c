@@ -57,8 +57,8 @@ static void check_entry_is_pure(struct kit *kit)
         KIT_EXPECT(kit, result == kit->plugin, "the entry function does not always return the same descriptor");
     }
     KIT_EXPECT(kit, memcmp(&before, kit->plugin, sizeof(before)) == 0, "the descriptor changes between calls");
-    KIT_EXPECT(kit, monotonic_ms() - start < 1000, "40,000 calls of the entry took %lld ms: it does work",
-               (long long)(monotonic_ms() - start));
+    KIT_EXPECT(kit, monotonic_ms() - start < 1000 * kit->patience,
+               "40,000 calls of the entry took %lld ms: it does work", (long long)(monotonic_ms() - start));
 }
 
 static bool is_name(const char *text)

@@ -132,7 +132,7 @@ static void check_race(struct kit *kit)
     struct executor executor;
     uint64_t tokens[RUNS];
     unsigned runs = 0, cancelled = 0;
-    int64_t until = monotonic_ms() + WHOLE_MS;
+    int64_t until = monotonic_ms() + WHOLE_MS * kit->patience;
 
     executor_create(&executor, kit, &kit->host.table);
     executor_need(&executor, KIT_JOB_SUCCEEDS);

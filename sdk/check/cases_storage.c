@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <sys/stat.h>
 
 #include "driver.h"
@@ -499,6 +500,7 @@ static void *read_in_thread(void *argument)
 
         if (wrong != NULL) {
             (void)snprintf(reader->message, sizeof(reader->message), "%s", wrong); /* always fits */
+            atomic_store(&reader->isolation->stop, true);
             break;
         }
         atomic_fetch_add(&reader->isolation->snapshots, 1);
@@ -521,14 +523,24 @@ static void write_number(struct isolation *isolation, uint64_t number)
     driver_commit(driver, txn);
 }
 
+/* So that readers and writer take turns, also on one processor. */
+static void await_snapshot(struct isolation *isolation)
+{
+    const struct timespec pause = {.tv_nsec = 100 * 1000};
+    const unsigned long before = atomic_load(&isolation->snapshots);
+
+    while (atomic_load(&isolation->snapshots) == before && !atomic_load(&isolation->stop)) {
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
 static void check_isolation(struct kit *kit)
 {
-    enum { DURATION_MS = 1500 };
+    enum { ROUNDS = 50, COMMITS_EACH = 20 };
     struct isolation isolation = {0};
     struct reader readers[ISOLATION_READERS] = {{0}};
     pthread_t threads[ISOLATION_READERS];
     struct driver driver;
-    int64_t end = monotonic_ms() + DURATION_MS;
     uint64_t number = 0;
 
     driver_open(&driver, kit, CHRONOS_STORAGE_STATE, kit_directory(kit, "isolation"), ISOLATION_READERS);
@@ -540,15 +552,17 @@ static void check_isolation(struct kit *kit)
         readers[i].isolation = &isolation;
         KIT_EXPECT(kit, pthread_create(&threads[i], NULL, read_in_thread, &readers[i]) == 0, "cannot start a thread");
     }
-    while (monotonic_ms() < end) {
-        write_number(&isolation, ++number);
+    for (int round = 0; round < ROUNDS; round++) {
+        for (int i = 0; i < COMMITS_EACH; i++) {
+            write_number(&isolation, ++number);
+        }
+        await_snapshot(&isolation);
     }
     atomic_store(&isolation.stop, true);
     for (int i = 0; i < ISOLATION_READERS; i++) {
         KIT_EXPECT(kit, pthread_join(threads[i], NULL) == 0, "cannot join a thread");
         KIT_EXPECT(kit, readers[i].message[0] == '\0', "%s", readers[i].message);
     }
-    KIT_EXPECT(kit, atomic_load(&isolation.snapshots) > 0, "no reader got anywhere in %d ms", DURATION_MS);
     driver_close(&driver);
     kit_note(kit, "%llu commits beside %lu snapshots", (unsigned long long)number, atomic_load(&isolation.snapshots));
 }

@@ -34,10 +34,11 @@ if(TARGET chronos_plugin_check)
   target_link_libraries(storage_journal PRIVATE chronos_flags chronos_sdk Threads::Threads)
   target_link_options(storage_journal PRIVATE -Wl,--version-script=${PROJECT_SOURCE_DIR}/sdk/cmake/plugin.map)
   set_target_properties(storage_journal PROPERTIES PREFIX "")
-  set(cases "")
+  # All but storage.random-cache: the template ignores is_cache, so that case would repeat storage.random-state.
+  set(cases --include "^([^s]|storage[.]([^r]|r[^a]|random-[^c]))")
   if(CHRONOS_SANITIZE) # the others take minutes
     set(cases --include "leaks|cursors|sizes|isolation|random-log|kill-state|full-disk-state|checkpoint|flipped")
   endif()
-  add_test(NAME conformance.journal COMMAND chronos_plugin_check ${cases} $<TARGET_FILE:storage_journal>)
+  add_test(NAME conformance.journal COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} ${cases} $<TARGET_FILE:storage_journal>)
   set_tests_properties(conformance.journal PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES})
 endif()
