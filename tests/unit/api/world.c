@@ -38,6 +38,13 @@ bool __wrap_runner_validates_quickly(const struct runner *runner, const char *ex
 enum status __wrap_runner_validate(const struct runner *runner, const char *executor,
                                    const struct chronos_param *params, uint32_t count, const char *job_name,
                                    struct error *err);
+uint64_t __wrap_clock_monotonic_ns(void);
+
+/* The API limits some work by its duration. This clock stands still, so that a busy machine gets the same answers. */
+uint64_t __wrap_clock_monotonic_ns(void)
+{
+    return UINT64_C(1000000000000000);
+}
 
 const struct state *__wrap_cluster_state(const struct cluster *cluster)
 {

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
+#include <unistd.h>
 
 #include "base/buffer.h"
 #include "base/limits.h"
@@ -122,32 +122,31 @@ static void any_text_can_be_written(void **state)
     buffer_deinit(&out);
 }
 
-/* Processor time in ms for one pass. */
-static double time_of(const char *part, size_t size)
+static void read_repeated(const char *part, size_t size)
 {
+    const size_t part_size = strlen(part);
     char *text = malloc(size + 1);
     assert_non_null(text);
     for (size_t at = 0; at < size; at++)
-        text[at] = part[at % strlen(part)];
+        text[at] = part[at % part_size];
     text[size] = '\0';
-    const clock_t begin = clock();
     const char *at = text;
     while (secret_next(&at).kind != SECRET_END)
         continue;
-    double ms = (double)(clock() - begin) * 1000 / CLOCKS_PER_SEC;
+    assert_ptr_equal(at, text + size);
     free(text);
-    return ms;
 }
 
+/* With quadratic work one text would take minutes, and the alarm ends the test. */
 static void the_time_is_linear(void **state)
 {
     (void)state;
     static const char *const parts[] = {"$", "${", "$${", "${env:A", "${file:/", "${file:/a$", "${env:A}"};
     for (size_t i = 0; i < COUNT_OF(parts); i++) {
-        double ms = time_of(parts[i], LARGE);
-        if (ms > 500) /* quadratic time would take minutes */
-            fail_msg("1 MiB of \"%s\" took %.0f ms", parts[i], ms);
+        (void)alarm(30);
+        read_repeated(parts[i], 8 * LARGE);
     }
+    (void)alarm(0);
 }
 
 int main(void)

@@ -169,10 +169,17 @@ static int32_t slot_config_bool(const struct chronos_host *host, const char *key
     return status;
 }
 
+static _Atomic int64_t stepped_ns;
+
+void fake_clock_step(int64_t ms)
+{
+    stepped_ns += ms * 1000000;
+}
+
 static int64_t slot_now(const struct chronos_host *host, int32_t clock)
 {
     (void)host;
-    return clock_ns(clock == CHRONOS_CLOCK_WALL ? CLOCK_REALTIME : CLOCK_MONOTONIC);
+    return clock == CHRONOS_CLOCK_WALL ? clock_ns(CLOCK_REALTIME) : clock_ns(CLOCK_MONOTONIC) + stepped_ns;
 }
 
 static void *slot_alloc(const struct chronos_host *host, uint64_t size)

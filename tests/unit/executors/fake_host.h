@@ -55,6 +55,8 @@ int32_t fake_review(struct fake_host *host, const struct job *job, struct chrono
 uint64_t fake_start(struct fake_host *host, const struct job *job);
 int32_t fake_try_start(struct fake_host *host, const struct job *job, struct chronos_error *err);
 void fake_cancel(struct fake_host *host, uint64_t token, int32_t reason, uint64_t grace_ms);
+/* Advances the monotonic clock of all hosts. libcurl keeps the machine's time. */
+void fake_clock_step(int64_t ms);
 
 /* The result of a run. Waits for its completion, at most WAIT_SECONDS. */
 struct run_record {

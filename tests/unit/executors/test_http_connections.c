@@ -236,14 +236,16 @@ static void test_waiting_for_the_node_ends(void **state)
 static void test_timeout_after_waiting(void **state)
 {
     struct world *w = *state;
-    struct timespec pause = {.tv_nsec = 200 * 1000 * 1000};
     uint64_t first;
 
     occupy(w, w->server, 1, &first);
     struct job job = request(w->server, "/hang");
     job_set(&job, "timeout", "4000");
     uint64_t second = fake_start(w->host, &job);
-    (void)nanosleep(&pause, NULL);
+    uint64_t third = fake_start(w->host, &job); /* when it has ended, the second one is in the queue */
+    fake_cancel(w->host, third, CHRONOS_CANCEL_USER, 0);
+    (void)fake_wait(w->host, third);
+    fake_clock_step(200);
     fake_cancel(w->host, first, CHRONOS_CANCEL_USER, 0);
     const struct run_record *r = fake_wait(w->host, second);
     assert_int_equal(r->result.outcome, CHRONOS_OUTCOME_TIMEOUT);

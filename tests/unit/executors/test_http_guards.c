@@ -216,10 +216,12 @@ static void test_networks_that_are_none(void **state)
 
 /* ---- Breaker ---- */
 
+enum { PAUSE_MS = 120000 };
+
 static int setup_breaker(void **state)
 {
     static const struct config_value config[] = {
-        {.key = "breaker.failures", .number = 3}, {.key = "breaker.pause", .number = 200}, {0}};
+        {.key = "breaker.failures", .number = 3}, {.key = "breaker.pause", .number = PAUSE_MS}, {0}};
 
     return setup_with(state, config);
 }
@@ -232,17 +234,9 @@ static void expect_open(struct world *w)
 
     assert_int_equal(r->result.outcome, CHRONOS_OUTCOME_FAILED);
     assert_int_equal(r->result.retry, CHRONOS_RETRY_YES);
-    assert_true(r->result.retry_after_ms > 0 && r->result.retry_after_ms <= 201);
+    assert_true(r->result.retry_after_ms > 0 && r->result.retry_after_ms <= PAUSE_MS + 1);
     expect_text(r->message, "executors.http.breaker");
     assert_int_equal(http_server_requests(w->server), before);
-}
-
-static bool answers_again(void *arg)
-{
-    struct world *w = arg;
-    struct job job = get(w->server, "/echo");
-
-    return fake_run(w->host, &job)->result.outcome == CHRONOS_OUTCOME_SUCCESS;
 }
 
 static void test_breaker_opens_and_closes(void **state)
@@ -258,8 +252,10 @@ static void test_breaker_opens_and_closes(void **state)
     expect_open(w);
     struct job job = get(w->other, "/echo");
     assert_int_equal(fake_run(w->host, &job)->result.outcome, CHRONOS_OUTCOME_SUCCESS); /* another port */
-    assert_true(fake_logged(w->host, "attempts to this host fail at once for 0.2 s"));
-    wait_until(answers_again, w, "the pause ends");
+    assert_true(fake_logged(w->host, "attempts to this host fail at once for 120.0 s"));
+    fake_clock_step(PAUSE_MS);
+    job = get(w->server, "/echo");
+    assert_int_equal(fake_run(w->host, &job)->result.outcome, CHRONOS_OUTCOME_SUCCESS);
     assert_true(fake_logged(w->host, "answers again"));
 }
 
@@ -268,21 +264,6 @@ static size_t seen;
 static bool has_arrived(void *server)
 {
     return http_server_requests(server) > seen;
-}
-
-static uint64_t probe;
-
-static bool has_probe(void *arg)
-{
-    struct world *w = arg;
-    struct job job = get(w->server, "/hang");
-
-    job_set(&job, "timeout", "60000");
-    probe = fake_start(w->host, &job);
-    while (!has_arrived(w->server) && !fake_is_complete(w->host, probe)) {
-        (void)usleep(1000);
-    }
-    return has_arrived(w->server);
 }
 
 static void test_requests_wait_for_the_probe(void **state)
@@ -295,7 +276,11 @@ static void test_requests_wait_for_the_probe(void **state)
         (void)fake_run(w->host, &job);
     }
     seen = http_server_requests(w->server);
-    wait_until(has_probe, w, "a request after the pause");
+    fake_clock_step(PAUSE_MS);
+    struct job hanging = get(w->server, "/hang");
+    job_set(&hanging, "timeout", "600000");
+    const uint64_t probe = fake_start(w->host, &hanging);
+    wait_until(has_arrived, w->server, "a request after the pause");
     for (size_t i = 0; i < 5; i++) {
         struct job job = get(w->server, "/echo");
         tokens[i] = fake_start(w->host, &job);

@@ -136,7 +136,8 @@ static void test_redirect_shares_the_timeout(void **state)
     job_set(&job, "timeout", "200");
     const struct run_record *r = fake_run(w->host, &job);
     assert_int_equal(r->result.outcome, CHRONOS_OUTCOME_TIMEOUT);
-    assert_true(r->seconds >= 0.19 && r->seconds < 20);
+    assert_true(r->seconds >= 0.19);
+    expect_text(r->message, "within 200ms");
 }
 
 int main(void)

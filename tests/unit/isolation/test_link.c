@@ -50,7 +50,7 @@ static bool is_waiting(void)
 {
     unsigned before = atomic_load(&written);
     usleep(50000);
-    return before > 0 && before == atomic_load(&written);
+    return (uint64_t)before * PIECE >= PLUGIN_UNSENT_MAX && before == atomic_load(&written);
 }
 
 /* PLUGIN_UNSENT_MAX of one run wait beyond what the socket holds; another run is not affected. */

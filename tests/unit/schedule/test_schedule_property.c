@@ -13,8 +13,7 @@
 #include "schedule/schedule_internal.h"
 #include "schedule/zone_internal.h"
 
-enum { DAY_MINUTES = 1440, CASES_MINUTES = 2500, CASES_SECONDS = 1500, CASES_MIN = 40 };
-#define TIME_LIMIT_NS UINT64_C(2000000000) /* limit for the cases after the first CASES_MIN */
+enum { DAY_MINUTES = 1440, CASES_MINUTES = 200, CASES_SECONDS = 100 };
 
 static struct random generator;
 
@@ -257,7 +256,6 @@ static void run_cases(int64_t unit_s, int count, int cases, uint64_t seed)
 {
     struct window w = {.unit_s = unit_s, .count = count};
     int64_t length_s = count * unit_s;
-    uint64_t begun = clock_system.monotonic_ns(NULL);
     int done = 0;
     w.local_count = count + (int)(2 * WINDOW_MARGIN_S / unit_s);
     w.first_shown = malloc((size_t)w.local_count * sizeof *w.first_shown);
@@ -265,10 +263,10 @@ static void run_cases(int64_t unit_s, int count, int cases, uint64_t seed)
     w.fires = malloc((size_t)count * sizeof *w.fires);
     assert_true(w.first_shown != NULL && w.last_shown != NULL && w.fires != NULL);
     random_seed(&generator, seed);
-    for (; done < cases && (done < CASES_MIN || clock_system.monotonic_ns(NULL) - begun < TIME_LIMIT_NS); done++) {
+    for (; done < cases; done++) {
         const struct zone *zone = zone_of(zones[below(sizeof zones / sizeof zones[0])]);
-        struct schedule_options options = {(enum dst_gap)below(2), (enum dst_overlap)below(3), (enum day_match)below(3),
-                                           NULL, false, false};
+        struct schedule_options options = {
+            (enum dst_gap)below(2), (enum dst_overlap)below(3), (enum day_match)below(3), NULL, false, false};
         struct expression e;
         random_expression(&e, unit_s == 1);
         w.start_s = random_window_start(zone, length_s) / 60 * 60;

@@ -8,9 +8,9 @@
 #include <cmocka.h>
 
 #include <arpa/inet.h>
+#include <curl/curl.h>
 #include <stdio.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/limits.h"
@@ -30,11 +30,14 @@ static int listen_silently(char *url, size_t size)
     return fd;
 }
 
-static double now_s(void)
+static _Atomic CURLcode last_result;
+
+CURLcode __real_curl_easy_perform(CURL *curl);
+CURLcode __wrap_curl_easy_perform(CURL *curl);
+
+CURLcode __wrap_curl_easy_perform(CURL *curl)
 {
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
+    return last_result = __real_curl_easy_perform(curl);
 }
 
 static void test_the_oldest_spans_are_dropped(void **state)
@@ -56,9 +59,8 @@ static void test_the_oldest_spans_are_dropped(void **state)
     assert_int_equal(stats.waiting, TRACE_SPANS_MAX);
     assert_int_equal(stats.dropped, 1);
     assert_int_equal(stats.sent, 0);
-    double begin = now_s();
     exporter_stop(exporter);
-    assert_true(now_s() - begin < 8); /* EXPORTER_STOP_MS, a second until libcurl looks, and a slow machine */
+    assert_int_equal(last_result, CURLE_ABORTED_BY_CALLBACK); /* the stop has not waited for the request's timeout */
     (void)close(fd);
 }
 

@@ -102,7 +102,7 @@ void node_start_as(struct harness *h, int i, const struct tls_files *tls, const 
         .loop = &h->loop,
         .self = node->self,
         .tls = tls,
-        .silence_ms = 2000,
+        .silence_ms = 60000,
         .handshake_ms = handshake_ms,
         .link_age_ms = h->link_age_ms,
         .ops = {.admit = on_admit, .up = on_up, .down = on_down, .frame = on_frame, .arg = node},
