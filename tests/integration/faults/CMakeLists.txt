@@ -9,17 +9,13 @@ foreach(name check_acknowledged check_autonomous check_hosts check_pipelines che
   set_tests_properties(faults.${name} PROPERTIES LABELS integration TIMEOUT 120 ENVIRONMENT "${faults_environment}")
 endforeach()
 
-# Each takes 150 s including start, recovery and checks. They start first, one at a time. The seed is fixed, so that a failure can be
-# repeated; run.py --all uses new seeds.
+# These bound how late a run may start, so their verdict needs a machine that keeps up: they have the label `long`, and run one at a time.
 foreach(size_and_backend "3 lmdb" "5 sqlite")
   separate_arguments(pair UNIX_COMMAND ${size_and_backend})
   list(GET pair 0 size)
   list(GET pair 1 backend)
-  add_test(NAME faults.mix.${size} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run.py
-    --nodes ${size} --backend ${backend} --minutes 1.8 --seed 13)
-  set_tests_properties(faults.mix.${size} PROPERTIES LABELS faults RESOURCE_LOCK faults COST 2000 TIMEOUT 600
-    ENVIRONMENT "${faults_environment}")
+  add_test(NAME faults.mix.${size} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run.py --nodes ${size} --backend ${backend})
 endforeach()
-
-add_test(NAME faults.hosts COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_hosts.py --backend lmdb --seed 2)
-set_tests_properties(faults.hosts PROPERTIES LABELS faults RESOURCE_LOCK faults COST 2000 TIMEOUT 600 ENVIRONMENT "${faults_environment}")
+add_test(NAME faults.hosts COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_hosts.py --backend lmdb)
+set_tests_properties(faults.mix.3 faults.mix.5 faults.hosts PROPERTIES LABELS "faults;long" RESOURCE_LOCK faults COST 2000 TIMEOUT 900
+  ENVIRONMENT "${faults_environment}")

@@ -1,10 +1,10 @@
 """Runs a real cluster under faults and checks its history.
 
-    python3 -B tests/integration/faults/run.py [--nodes 3|5] [--backend NAME] [--fault NAME|mix|disasters] [--seed N] [--minutes M]
-    python3 -B tests/integration/faults/run.py --all [--seed N] [--minutes 30]
+    python3 -B tests/integration/faults/run.py [--nodes 3|5] [--backend NAME] [--fault NAME|mix|disasters] [--seed N] [--faults N]
+    python3 -B tests/integration/faults/run.py --all [--seed N] [--faults N]
 
 The exit code is 0 if every rule of docs/internals/faults.md holds. The seed determines the schedule of faults and the actions of clients;
-the exact timing depends on the machine. --all divides the minutes among three and five nodes with both backends.
+the exact timing depends on the machine. --all runs three and five nodes with both backends, each with its own seed.
 """
 import argparse
 import json
@@ -36,7 +36,8 @@ from registers import Clients
 
 CALM_S = 8.0  # before the first fault and after the last
 HEALED_S = 60  # time for every run to end after the faults
-LONG_S = 300  # in runs of at least this length with 3 nodes, the mix includes faults that take a minute or two
+LONG_FAULTS = 20  # in runs with at least so many faults and 3 nodes, the mix includes faults that take a minute or two
+FIRST_SEED = int(os.environ.get("CHRONOS_TEST_SEED", "13"))
 NAMES = ("mix", "disasters", *FAULTS)
 CLUSTERS = ((3, "lmdb"), (5, "sqlite"), (5, "lmdb"), (3, "sqlite"))
 
@@ -47,22 +48,17 @@ def arguments():
     parser.add_argument("--nodes", type=int, choices=(3, 5), default=3)
     parser.add_argument("--fault", choices=NAMES, default="mix", metavar="NAME", help=", ".join(NAMES))
     parser.add_argument("--without", action="append", default=[], choices=tuple(FAULTS), metavar="NAME", help="leave out of the mix")
-    parser.add_argument("--seed", type=int, default=None)
-    parser.add_argument("--minutes", type=float, default=None, help="default: 2, with --all 30")
-    parser.add_argument("--hours", type=float, default=None)
+    parser.add_argument("--seed", type=int, default=FIRST_SEED)
+    parser.add_argument("--faults", type=int, default=9, help="for each cluster; each takes about 15 s. The default is one round of the mix")
     parser.add_argument("--backend", default=os.environ.get("CHRONOS_TEST_BACKEND", "lmdb"))
-    chosen = parser.parse_args()
-    chosen.seed = chosen.seed if chosen.seed is not None else random.SystemRandom().getrandbits(32)
-    chosen.minutes = chosen.hours * 60 if chosen.hours else chosen.minutes or (30 if chosen.all else 2)
-    return chosen
+    return parser.parse_args()
 
 
 class Test:
     def __init__(self, chosen, folder):
         self.chosen, self.folder = chosen, folder
-        self.seconds = chosen.minutes * 60
         self.rng = random.Random(chosen.seed)
-        self.deck = deck(self.rng, chosen.without, self.seconds >= LONG_S and chosen.nodes == 3)
+        self.deck = deck(self.rng, chosen.without, chosen.faults >= LONG_FAULTS and chosen.nodes == 3)
         self.began = time.time()
         self.disturbances, self.count = [], Counter()
         self.problems = []
@@ -112,17 +108,19 @@ class Test:
         goes_along = second is not first and not second.alone and not (first.network and second.network)
         return [first, second] if goes_along else [first]
 
+    def goes_on(self):
+        return self.count.total() < self.chosen.faults and not self.problems
+
     def disturb(self):
-        end = time.time() + self.seconds
         if self.chosen.fault == "disasters":
-            return self.go_through(KINDS["disaster"], end)
-        while time.time() < end and not self.problems:
+            return self.go_through(KINDS["disaster"])
+        while self.goes_on():
             self.happen(self.choose(), self.rng.uniform(2, 15))
             run_for(self.rng.choice((0.5, 3, 15)))  # with and without time to recover
 
-    def go_through(self, names, end):
-        """Each of these faults once, in random order; and again until the end."""
-        while not self.problems and (not self.count or time.time() < end):
+    def go_through(self, names):
+        """Each of these faults once, in random order; and again while faults are left."""
+        while self.goes_on():
             for name in self.rng.sample(names, len(names)):
                 self.happen([FAULTS[name]], self.rng.uniform(2, 4))
                 run_for(2)
@@ -251,9 +249,9 @@ def run_all(chosen):
     for i, (nodes, backend) in enumerate(CLUSTERS):
         codes.append(subprocess.run(
             [sys.executable, "-B", __file__, "--nodes", str(nodes), "--backend", backend, "--fault", chosen.fault, "--seed",
-             str(chosen.seed + i), "--minutes", str(chosen.minutes / len(CLUSTERS)),
+             str(chosen.seed + i), "--faults", str(chosen.faults),
              *(text for name in chosen.without for text in ("--without", name))], check=False).returncode)
-    print(f"\n--all --seed {chosen.seed} --minutes {chosen.minutes:g}")
+    print(f"\n--all --seed {chosen.seed} --faults {chosen.faults}")
     for i, ((nodes, backend), code) in enumerate(zip(CLUSTERS, codes)):
         print(f"{nodes} nodes, {backend}, seed {chosen.seed + i}: {'FAILED' if code else 'passed'}")
     return 1 if any(codes) else 0
@@ -263,7 +261,7 @@ def main():
     chosen = arguments()
     if os.geteuid() != 0:
         raise SystemExit("the fault tests make network namespaces and mounts: run them as root")
-    return run_all(chosen) if chosen.all else run_one(chosen, Test, ("nodes", "backend", "fault", "seed"))
+    return run_all(chosen) if chosen.all else run_one(chosen, Test, ("nodes", "backend", "fault", "faults", "seed"))
 
 
 if __name__ == "__main__":

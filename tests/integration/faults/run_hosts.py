@@ -45,7 +45,7 @@ HEALED_S = 90  # time for every run to end after the faults
 
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().getrandbits(32))
+    parser.add_argument("--seed", type=int, default=int(os.environ.get("CHRONOS_TEST_SEED", "2")))
     parser.add_argument("--rounds", type=int, default=1)
     parser.add_argument("--backend", default=os.environ.get("CHRONOS_TEST_BACKEND", "lmdb"))
     return parser.parse_args()

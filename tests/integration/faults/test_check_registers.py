@@ -1,7 +1,7 @@
 """Tests the check of registers with valid and invalid histories."""
 import random
-import time
 import unittest
+from unittest import mock
 
 import check_registers
 from check_registers import check
@@ -160,9 +160,15 @@ class Many(unittest.TestCase):
 
     def test_thousands_are_judged_at_once(self):
         history = self.make(random.Random(1), 5000)
-        began = time.process_time()
-        self.assertIsNone(check(history))
-        self.assertLess(time.process_time() - began, 30)
+        steps, effect = 0, check_registers.effect
+
+        def counted(state, operation):
+            nonlocal steps
+            steps += 1
+            return effect(state, operation)
+        with mock.patch.object(check_registers, "effect", counted):
+            self.assertIsNone(check(history))
+        self.assertLess(steps, 1000 * len(history))  # it needs about 460 for each operation
 
     def test_it_says_when_it_gives_up(self):
         doubtful = [write(0, 1, str(i + 1), outcome="unknown") for i in range(60)]
