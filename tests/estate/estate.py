@@ -1,6 +1,6 @@
 """Three nodes with 60 jobs, a pipeline, 20 hosts and a history, to try the page and chronosctl. It runs until you end it.
 
-The history is real: the first node and the agents live through these days under a clock that jumps from one start or end of a run to the next.
+The history is real: the first node and the agents live through these days under a clock that steps from one start or end of a run to the next.
 The jobs' programs are stand-ins that wait for their output and exit code from this script.
 """
 import argparse
@@ -11,8 +11,6 @@ import itertools
 import json
 import os
 import signal
-import struct
-import subprocess
 import sys
 import tempfile
 import time
@@ -22,6 +20,7 @@ HERE = Path(__file__).resolve().parent
 sys.path.insert(1, str(HERE.parent / "integration"))
 os.environ.setdefault("CHRONOS_TEST_DEADLINE", "120")
 from agents import LISTENS, Agent, token
+from clock import Clock
 from harness import DEADLINE_S, Receiver, wait_for
 from jobs import DAY, HOSTS, HOUR, JOBS, PROGRAMS, SLOWER_SINCE_DAYS, Job, outcome
 from members import Cluster
@@ -41,12 +40,12 @@ class Estate(contextlib.ExitStack):
         self.begin = int(self.end - days * DAY) // HOUR * HOUR
         self.events, self.numbers, self.succeeded = [], itertools.count(), set()
         self.write_programs()
-        self.set_clock(self.begin - HOUR / 2)
+        self.clock = self.enter_context(Clock(self.begin - HOUR / 2))
         self.start_node()
         self.start_hosts()
         self.declare()
         self.live()
-        for node in self.cluster.nodes[1:]:  # only now: a leader distrusts a jump of its clock until the others confirm it
+        for node in self.cluster.nodes[1:]:  # only now: a step ends the leases of a cluster, and a single node has none
             node.start()
         self.cluster.settle()
         for job in JOBS:
@@ -55,9 +54,6 @@ class Estate(contextlib.ExitStack):
     # --- the parts ---
 
     def write_programs(self) -> None:
-        subprocess.run(["gcc", "-Wall", "-Wextra", "-Werror", "-O2", "-shared", "-fPIC", "-o", self.folder / "clock.so", HERE / "clock.c"], check=True)
-        self.clock = self.enter_context(open(self.folder / "clock", "w+b", buffering=0))
-        self.shim = {"LD_PRELOAD": str(self.folder / "clock.so"), "SHIM_CONTROL": str(self.folder / "clock")}
         (self.folder / "bin").mkdir()
         for name in PROGRAMS:
             (self.folder / "bin" / name).write_text(PROGRAM.format(folder=self.folder))
@@ -66,9 +62,8 @@ class Estate(contextlib.ExitStack):
             os.mkfifo(self.folder / job.name)
 
     def start_node(self) -> None:
-        cluster = Cluster(3, extra=LISTENS + "storage: {execution_retention: 30d}\n")
+        cluster = Cluster(3, extra=LISTENS + "storage: {execution_retention: 30d}\nserver: {http: {idle_timeout: 1d}}\n", clock=self.clock)
         for node in cluster.nodes:
-            node.environment.update(self.shim)
             node.config = node.config.replace("1000ms", "5s")
         self.cluster = self.push(cluster)
         self.node = cluster.nodes[0].start()
@@ -78,7 +73,7 @@ class Estate(contextlib.ExitStack):
     def start_hosts(self) -> None:
         word = token(self.node)
         for name in HOSTS:
-            agent = Agent(name, self.shim)
+            agent = Agent(name, clock=self.clock)
             self.callback(agent.close)
             agent.join(word).start()
 
@@ -97,10 +92,15 @@ class Estate(contextlib.ExitStack):
 
     # --- time ---
 
-    def set_clock(self, to: float, duration: float = 0) -> None:
-        self.now = max(to, time.time() + getattr(self, "offset", -1e10))
-        self.offset = self.now - time.time()
-        os.pwrite(self.clock.fileno(), struct.pack("qq", int(self.offset * 1e9), int(duration * 1e9)), 0)
+    def step_to(self, moment: float) -> None:
+        wait_for(self.has_sent_messages, "the notifiers")  # a step would count as their duration
+        self.clock.step(max(0, moment - self.clock.now() + 0.002))
+
+    def has_sent_messages(self) -> bool:
+        return not self.ask("GET", "/api/v1/executions?trigger=notification&status=pending,running&limit=1")["executions"]
+
+    def has_all_hosts(self) -> bool:
+        return self.ask("GET", "/api/v1/cluster/status")["hosts"]["up"] == len(HOSTS)
 
     def until(self, job: Job, condition):
         deadline = time.monotonic() + DEADLINE_S
@@ -121,22 +121,25 @@ class Estate(contextlib.ExitStack):
             self.plan(self.end - SLOWER_SINCE_DAYS * DAY, self.ask, "PATCH", "/api/v1/jobs/search-reindex", {"config": {"command": "search reindex --with-reviews"}})
         while self.events:
             at, _, action, arguments = heapq.heappop(self.events)
-            self.set_clock(min(at, self.end))
+            self.step_to(min(at, self.end))
             action(*arguments)
-        self.set_clock(time.time())
+        self.step_to(time.time())
 
     # --- runs ---
 
     def start_run(self, job: Job) -> None:
+        now = self.clock.now()
         if not job.command:
-            self.plan(self.now + 1500, self.ask, "POST", self.created[job.name]["ping_url"])
+            self.plan(now + 1500, self.ask, "POST", self.created[job.name]["ping_url"])
         elif not job.seconds:
-            due = time.strftime("%Y-%m-%dT%H", time.gmtime(self.now))
+            due = time.strftime("%Y-%m-%dT%H", time.gmtime(now))
+            # The node forgives a stall of more than 2 s, so it gives up no host during these steps.
+            self.clock.step_until(self.has_all_hosts, "the agents that a step has cut off to dial again", step_s=3)
             self.until(job, lambda found: (found["last_run"] or "").startswith(due) and not found["running"])
         else:
             script = self.until(job, lambda found: self.open_script(job))
-            seconds, output, code = outcome(job, self.now, (self.end - self.now) / DAY)
-            self.plan(self.now + seconds, self.end_run, job, script, self.now, output, code)
+            seconds, output, code = outcome(job, now, (self.end - now) / DAY)
+            self.plan(now + seconds, self.end_run, job, script, output, code)
 
     def open_script(self, job: Job):
         """None until the job's program reads it."""
@@ -145,12 +148,10 @@ class Estate(contextlib.ExitStack):
             os.set_blocking(fd, True)
             return open(fd, "w")
 
-    def end_run(self, job: Job, script, started: float, output: str, code: int) -> None:
-        self.set_clock(self.now, duration=self.now - started)
+    def end_run(self, job: Job, script, output: str, code: int) -> None:
         with script:
             script.write(f"printf %s '{output}'; exit {code}\n")
         self.until(job, lambda found: not found["running"])
-        self.set_clock(self.now)
         if code == 0:
             self.succeeded.add(job.name)
             for child in JOBS:
