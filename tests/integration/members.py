@@ -2,13 +2,17 @@
 import itertools
 import os
 import socket
+import time
 
+from clock import Clock
 from harness import Node, wait_for
 
 
 ports = itertools.count(10000 + os.getpid() * 37 % 20000)
 # Each test process has its own addresses, so that a node never connects to one of another test by mistake.
 NETWORK = f"127.{os.getpid() // 256 % 128}.{os.getpid() % 256}"
+
+FOUNDING_S = 3  # a node waits so long for an existing cluster before it founds one
 
 
 def free_port(host):
@@ -53,6 +57,11 @@ executors:
     def status(self):
         return self.get("/api/v1/cluster/status").json
 
+    def steady(self):
+        """The node starts no election within a test, however long the machine stalls. For tests in which the leader neither stops nor dies."""
+        self.environment |= {"CHRONOS_CLUSTER_RAFT_ELECTION_TIMEOUT": "10m", "CHRONOS_CLUSTER_RAFT_HEARTBEAT_TIMEOUT": "200ms"}
+        return self
+
 
 class Cluster:
     def __init__(self, size=3, extra="", clock=None):
@@ -71,6 +80,11 @@ class Cluster:
             if kind and node.process:  # the logs show what went wrong
                 print(f"--- {node.name}: {node.process.poll()}\n{node.log()[-4000:]}", flush=True)
             node.close()
+
+    def steady(self):
+        for node in self.nodes:
+            node.steady()
+        return self
 
     def running(self):
         return [n for n in self.nodes if n.process and n.process.poll() is None]
@@ -94,6 +108,50 @@ class Cluster:
     def followers(self):
         leader = self.leader()
         return [n for n in self.running() if n is not leader]
+
+    def step(self, seconds):
+        """Steps the clock, and waits until the leader has heard from each running node. So they keep leases that are much longer than a step."""
+        leader, names = self.leader(), {node.name for node in self.running()}
+        leader.clock.step(seconds)
+
+        def heard():
+            return all(row["last_contact_ms"] < 1000 * seconds for row in leader.get("/api/v1/cluster/nodes").json["nodes"] if row["id"] in names)
+        wait_for(heard, "each node to answer after the step")
+
+
+class QuickCluster(Cluster):
+    """Steps over FOUNDING_S. Afterwards its clock shows the time of the machine, or `now`."""
+
+    def __init__(self, size=3, extra="", now=None):
+        self.clock = Clock((now or time.time()) - FOUNDING_S)
+        super().__init__(size, extra, self.clock)
+        for node in self.nodes:  # a heartbeat that is under way during a step looks like clock skew, and the leader would hand over
+            node.environment["CHRONOS_SCHEDULER_CLOCK_TOLERANCE"] = "1h"
+
+    def __enter__(self):
+        first, *others = self.nodes
+        first.begin()
+        wait_for(lambda: "chronos started" in first.log(), "the node to start")
+        self.clock.step(FOUNDING_S)
+        wait_for(lambda: first.get("/ready").status == 200, "the node to found the cluster")
+        for node in others:
+            node.start()
+        self.settle()
+        return self
+
+    def __exit__(self, *arguments):
+        super().__exit__(*arguments)
+        self.clock.close()
+
+
+def hears_leader(follower, count=1):
+    """Waits until the follower has had so many new messages from the leader, such as heartbeats."""
+    ages = []
+
+    def heard():
+        ages.append(follower.metric("chronos_raft_last_contact"))
+        return sum(after < before for before, after in itertools.pairwise(ages)) >= count
+    wait_for(heard, f"{count} messages of the leader")
 
 
 def write(node, **job):
