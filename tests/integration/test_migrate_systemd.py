@@ -14,7 +14,7 @@ from ctl import CtlCase, REFUSED
 SEED = int(os.environ.get("CHRONOS_TEST_SEED", "1"))
 SCALE = int(os.environ.get("CHRONOS_TEST_SEEDS", "20"))
 TIMES = 8
-YEAR = datetime.date.today().year
+YEAR = 2050  # the expressions name later years, which must be in the future
 DAYS = ["Mon", "tuesday", "WED", "Thu", "Friday", "sat", "Sun"]
 WORDS = ["minutely", "hourly", "Daily", "weekly", "monthly", "quarterly", "semiannually", "yearly", "annually"]
 # By its manual systemd accepts these, but 252 refuses some: lists of days from the end of a month, and seconds such as 40..40.

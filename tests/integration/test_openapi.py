@@ -7,11 +7,14 @@ import shutil
 import subprocess
 import unittest
 
-from harness import BUILD, ROOT, Node, TestCase
+from harness import BUILD, DEADLINE_S, ROOT, Node, TestCase
 from openapi import Document, load
 
 FILES = ROOT / "tests" / "openapi"
-SECONDS = int(os.environ.get("CHRONOS_TEST_SCHEMATHESIS_SECONDS", "60"))
+SEED = int(os.environ.get("CHRONOS_TEST_SEED", "1"))
+EXAMPLES = int(os.environ.get("CHRONOS_TEST_SEEDS", "2"))  # for each operation
+# The phase "coverage" sends 8,000 requests with boundary values.
+PHASES = "examples,coverage,fuzzing,stateful" if os.environ.get("CHRONOS_TEST_SCALE") == "full" else "examples,fuzzing"
 TOKEN = "test-token-" + 30 * "x"
 CHECKS = ("not_a_server_error", "status_code_conformance", "content_type_conformance", "response_headers_conformance",
           "response_schema_conformance")
@@ -99,8 +102,9 @@ class Requests(Tools):
                                        if one.get("name") != "follow" and not one.get("$ref", "").endswith("/X-Chronos-Min-Index")]
         self.file.write_text(json.dumps(self.document))
         self.run_tool(f"{self.tools}/python/bin/schemathesis", "--config-file", FILES / "schemathesis.toml", "run", self.file, "--url", self.url,
-                      "--header", f"Authorization: Bearer {TOKEN}", "--seed", "1", "--max-time", SECONDS, "--checks", ",".join(CHECKS), "--no-shrink", "--warnings", "off",
-                      "--suppress-health-check", "all", "--request-timeout", "20")
+                      "--header", f"Authorization: Bearer {TOKEN}", "--seed", SEED, "--max-examples", EXAMPLES, "--phases", PHASES,
+                      "--checks", ",".join(CHECKS), "--no-shrink", "--warnings", "off",
+                      "--suppress-health-check", "all", "--request-timeout", int(DEADLINE_S), env={**os.environ, "PYTHONHASHSEED": "0"})
         self.assertIsNone(self.node.process.poll(), self.node.log()[-5000:])
 
 

@@ -17,6 +17,7 @@ from members import QUIET, Cluster, write
 JOBS = "/api/v1/jobs"
 STORE_FILE = "data.mdb" if BACKEND == "lmdb" else "store.db"
 ENTRY, HARD = 4, 3
+SEED = int(os.environ.get("CHRONOS_TEST_SEED", "0"))
 SEEDS = int(os.environ.get("CHRONOS_TEST_SEEDS", "20"))
 
 
@@ -36,9 +37,8 @@ def records(segment):
 
 
 def flip(path, at, bit=0):
-    data = bytearray(path.read_bytes())
-    data[at] ^= 1 << bit
-    path.write_bytes(data)
+    with open(path, "r+b") as file:
+        os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, at)[0] ^ 1 << bit]), at)
 
 
 def store(node, *arguments):
@@ -315,7 +315,7 @@ class RandomDamageTest(RepairCase):
         groups = [[self.segment], [self.segment], self.snapshots(), sorted(self.data.glob("state-*/*"))]
         for _ in range(rng.randint(1, 5)):
             path = rng.choice(rng.choice(groups))
-            used = [at for at, byte in enumerate(path.read_bytes()) if byte] if path.exists() else []
+            used = [at for at, byte in enumerate(path.read_bytes().rstrip(b"\0")) if byte] if path.exists() else []
             how = rng.random()
             if used and how < 0.7:
                 for at in rng.choices(used, k=1 if path == self.segment else 8):
@@ -365,11 +365,11 @@ class RandomDamageTest(RepairCase):
 
     def test_after_a_stop(self):
         self.fill()
-        self.check_seeds(range(SEEDS))
+        self.check_seeds(range(SEED, SEED + SEEDS))
 
     def test_after_a_kill(self):
         self.fill(down=Node.kill9)
-        self.check_seeds(range(SEEDS, 2 * SEEDS))
+        self.check_seeds(range(SEED + SEEDS, SEED + 2 * SEEDS))
 
 
 if __name__ == "__main__":
