@@ -13,6 +13,16 @@ from test_sign_in import Provider
 from web_page import MARKUP, Guarded, PageCase
 
 BROWSER = {"Accept": "text/html,application/xhtml+xml,*/*;q=0.8", "Accept-Encoding": "gzip, br"}
+# Counts the requests for the list of jobs. It silences the stream of changes, because the number of its events depends on the speed.
+COUNT_LISTS = """
+const ask = window.fetch;
+window.fetch = (url, options) => {
+  if (String(url).includes("jobs?overview")) window.lists++;
+  return String(url).includes("events?") ? new Promise(() => {}) : ask(url, options);
+};
+document.dispatchEvent(new Event("visibilitychange")); // the page opens the stream again
+window.lists = 0;
+"""
 
 
 class Files(TestCase):
@@ -128,11 +138,11 @@ class Page(PageCase):
             page.sees("60 jobs")
             page.rows(5)
             page.press("Choose all that are shown", "input")
-            page.script("performance.clearResourceTimings()")
+            page.script(COUNT_LISTS)
             page.press("Enable")
             page.sees("5 jobs are enabled")
-            lists = page.script("return performance.getEntriesByType('resource').filter((one) => one.name.includes('jobs?overview')).length")
-            self.assertLessEqual(lists, 2, "lists that were loaded for five changes")  # after the last one, and for an event
+            # One after the last change, and one that may have been waiting.
+            self.assertLessEqual(page.script("return window.lists"), 2, "lists that were loaded for five changes")
             page.press("Choose all that are shown", "input")
             page.press("Run now")
             page.sees("job-11, job-13, job-15, job-17, job-19\\s+They begin at the same time")

@@ -1,4 +1,4 @@
-# ctest: once release timeout=600
+# ctest: once release long timeout=600
 """Hosts in the web page, in Chromium with one node and real agents."""
 import os
 import re

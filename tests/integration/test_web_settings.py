@@ -1,4 +1,4 @@
-# ctest: once release timeout=600
+# ctest: once release long timeout=600
 """The settings in the web page, and its backups: each is made, used, changed and deleted in Chromium."""
 import os
 import re

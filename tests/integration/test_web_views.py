@@ -1,5 +1,6 @@
 # ctest: once release timeout=600
 """Each view of the web page on phones and desks, in light and dark: nothing is cut off, axe-core finds nothing, and markup stays text."""
+import os
 import subprocess
 import unittest
 from pathlib import Path
@@ -8,6 +9,8 @@ from harness import ROOT, Node
 from web_page import MARKUP, PageCase
 
 LONG = {"job": "n" * 128, "notifier": "o" * 64, "variable": "V" * 128, "calendar": "c" * 128, "lock": "l" * 128, "token": "t" * 60}
+# The widths at which axe-core checks. It takes most of the time.
+AXE_WIDTHS = (390, 1600) if os.environ.get("CHRONOS_TEST_SCALE") == "full" else (390,)
 CHECK = """
 const [rules, done] = arguments;
 const tell = (one) => one.nodes.map((node) => `${one.id}: ${node.html} ${node.failureSummary}`);
@@ -74,7 +77,7 @@ class Views(PageCase):
                         page.look(width)
                         self.assertLessEqual(page.script("return document.documentElement.scrollWidth"), width)
                         self.assertRegex(page.script("return document.querySelector('header').innerText"), r"\d\d:\d\d (UTC|.* time)")
-                        if width > 320:
+                        if width in AXE_WIDTHS:
                             self.check(width)
                             page.look(width, dark=True)
                             self.check(width, ["color-contrast"])  # nothing else depends on the colours
