@@ -142,8 +142,13 @@ class Kubernetes(unittest.TestCase):
         self.assertGreaterEqual(handed, 1)
         self.settled()
         ended = time.time()
-        wait_for(lambda: time.time() > ended + 2 and not [e for e in self.executions(job) if e["status"] in ("pending", "running")], "the runs to end")
-        runs = self.executions(job)
+
+        def finished():
+            """The runs up to `ended`, when a later slot is decided and they have ended."""
+            found = self.executions(job)
+            earlier = [e for e in found if instant(e["scheduled_time"]) <= ended]
+            return len(earlier) < len(found) and all(e["status"] not in ("pending", "running") for e in earlier) and earlier
+        runs = wait_for(finished, "the runs to end")
         slots = [int(instant(e["scheduled_time"])) for e in runs]
         wanted = set(range(int(began) + 2, int(ended)))
         print(f"    {len(wanted)} slots while the pods were replaced, {len({e['node_id'] for e in runs})} nodes ran them")
