@@ -6,16 +6,29 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness import ROOT, Node, Receiver, TestCase, wait_for
-from members import Cluster
+from clock import Clock
+from harness import ENDED, ROOT, Node, Receiver, TestCase, instant, wait_for
+from members import QuickCluster
 
 
 def messages(node, notifier):
     return node.get(f"/api/v1/notifiers/{notifier}/executions").json.get("executions", [])
 
 
+def waiting_message(node, notifier):
+    return wait_for(lambda: next((run for run in messages(node, notifier) if run["reason"] == "retry"), None), "the first attempt to fail")
+
+
 def ended_message(node, notifier):
-    return wait_for(lambda: next((run for run in messages(node, notifier) if run["status"] not in ("pending", "running")), None), "the end of the message", 90)
+    """Steps over the wait for the second attempt."""
+    def ended():
+        for run in messages(node, notifier):
+            if run["status"] in ENDED:
+                return run
+            if run["reason"] == "retry":
+                node.clock.step(max(0, instant(run["next_attempt_at"]) - node.clock.now()))
+        return None
+    return wait_for(ended, "the end of the message")
 
 
 def jobs_of(pager):
@@ -29,20 +42,21 @@ class MessagePartsTest(TestCase):
         self.assertEqual(answer.status, 201, answer)
 
     def fail_four_jobs(self, node, pager):
-        self.notifier(node, "pager", webhook={"url": pager.url, "form": "pagerduty", "routing_key": "k"})
+        self.notifier(node, "pager", webhook={"url": pager.url, "form": "pagerduty", "routing_key": "k"}, group_wait="5m")
         for name in "abcd":
             node.create(name=name, schedule="@manually", command="false", retry_policy={"max_attempts": 1})
         for name in "abcd":
-            node.trigger(name)
+            node.ended(node.trigger(name)["id"])
+        node.clock.step(5 * 60)
 
     def test_pagerduty_continues_on_another_node(self):
         def answer(path, nth):
-            return (429, {"Retry-After": "10"}, b"") if nth == 3 else (202, {}, b"")
+            return (429, {"Retry-After": "600"}, b"") if nth == 3 else (202, {}, b"")
 
-        with Cluster() as cluster, Receiver(answer) as pager:
+        with QuickCluster(extra="  lease_timeout: 1h") as cluster, Receiver(answer) as pager:
             leader = cluster.leader()
             self.fail_four_jobs(leader, pager)
-            first = wait_for(lambda: next((a for run in messages(leader, "pager") for a in run["attempts"] if a["outcome"]), None), "an attempt", 90)
+            first, = waiting_message(leader, "pager")["attempts"]
             self.assertRegex(first["error"], r"^\[progress: delivered 1-2 of 4\] POST .* answered 429$")
             next(node for node in cluster.nodes if node.name == first["node_id"]).stop()
             run = ended_message(cluster.leader(), "pager")
@@ -53,7 +67,7 @@ class MessagePartsTest(TestCase):
             self.assertNotIn(b"progress", pager.received[-1][3])
 
     def test_a_refused_alert_holds_up_no_other(self):
-        with Node() as node, Receiver(lambda path, nth: ({2: 400, 4: 503}.get(nth, 202), {}, b"")) as pager:
+        with Clock() as clock, Node(clock=clock) as node, Receiver(lambda path, nth: ({2: 400, 4: 503}.get(nth, 202), {}, b"")) as pager:
             self.fail_four_jobs(node, pager)
             run = ended_message(node, "pager")
             self.assertEqual((run["status"], len(run["attempts"])), ("failed", 2), run)
@@ -66,7 +80,7 @@ class MessagePartsTest(TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         server = self.enterContext(subprocess.Popen(["/usr/bin/python3", ROOT / "tests/unit/executors/smtp_server.py", folder, "plain"], stdout=subprocess.PIPE))
         self.addCleanup(server.kill)
-        node = self.enterContext(Node())
+        node = self.enterContext(Node(clock=self.enterContext(Clock())))
         self.notifier(node, "mail", executor="smtp", config={
             "host": "127.0.0.1", "port": int(server.stdout.readline()), "tls": "none", "from": "chronos@example.com", "to": [f"{name}@example.com" for name in to]})
         self.assertEqual(node.post("/api/v1/notifiers/mail/test").status, 202)

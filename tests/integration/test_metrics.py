@@ -1,12 +1,11 @@
 # ctest: once
 """The metrics page and docs/reference/metrics.md name the same metrics, with the same types."""
 import re
-import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import ROOT, Node, TestCase, instant, wait_for
-from members import Cluster, write
+from members import QuickCluster, write
 
 
 class MetricsTest(TestCase):
@@ -38,17 +37,15 @@ class MetricsTest(TestCase):
     def test_each_job(self):
         with Node() as node:
             node.get("/metrics")  # the figures of later runs come from changes, those of earlier ones from the state
-            begin = time.time()
             node.create(name="good", schedule="0 0 1 1 *", timezone="UTC", command="sleep 0.1")
             node.create(name="bad", schedule="@manually", command="exit 1", retry_policy={"max_attempts": 1})
-            for job in ("good", "bad", "bad"):
-                node.ended(node.trigger(job)["id"])
+            good, *_ = (node.ended(node.trigger(job)["id"]) for job in ("good", "bad", "bad"))
             for _ in range(2):
                 self.assertEqual(self.of_jobs(node, "failures"), {"good": 0, "bad": 2})
                 success = self.of_jobs(node, "last_success_time_seconds")
                 self.assertEqual(success.keys(), {"good"})
-                self.assertTrue(begin - 1 < success["good"] < time.time() + 1, success)
-                self.assertTrue(0.09 < self.of_jobs(node, "last_duration_seconds")["good"] < 30)
+                self.assertAlmostEqual(success["good"], instant(good["completed_at"]), delta=1)
+                self.assertAlmostEqual(self.of_jobs(node, "last_duration_seconds")["good"], good["duration_ms"] / 1000)
                 self.assertEqual(self.of_jobs(node, "next_run_time_seconds"),
                                  {"good": instant(node.get("/api/v1/jobs/good").json["next_run"])})
                 self.assertEqual(node.stop(), 0)
@@ -83,7 +80,7 @@ class MetricsTest(TestCase):
             self.assertEqual(node.metric("chronos_job_series_omitted"), 1)
 
     def test_every_node_has_the_same_values(self):
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             leader = cluster.leader()
             wait_for(lambda: leader.status()["feature_level"] >= 2, "feature level 2")
             write(leader, name="good", schedule="@hourly", command="sleep 0.01")
@@ -102,10 +99,10 @@ class MetricsTest(TestCase):
     def test_times_of_runs_changes_and_requests(self):
         with Node() as node:
             node.create(name="a", schedule="@manually", command="sleep 0.2")
-            node.ended(node.trigger("a")["id"])
-            self.assertEqual(node.metric('chronos_run_duration_seconds_bucket{le="0.1"}'), 0)
+            seconds = node.ended(node.trigger("a")["id"])["duration_ms"] / 1000
+            self.assertEqual(node.metric('chronos_run_duration_seconds_bucket{le="0.1"}'), int(seconds <= 0.1))
             self.assertEqual(node.metric('chronos_run_duration_seconds_bucket{le="+Inf"}'), 1)
-            self.assertTrue(0.2 <= node.metric("chronos_run_duration_seconds_sum") < 30)
+            self.assertAlmostEqual(node.metric("chronos_run_duration_seconds_sum"), seconds)
             self.assertGreater(node.metric("chronos_commit_seconds_count"), 3)  # the job, and the run's steps
             self.assertGreater(node.metric("chronos_commit_seconds_sum"), 0)
             before = node.metric("chronos_http_request_seconds_count")

@@ -6,6 +6,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from clock import Clock
 from harness import ROOT, Node, Receiver, TestCase, wait_for
 
 MAIL_SERVER = ROOT / "tests/unit/executors/smtp_server.py"
@@ -13,7 +14,8 @@ MAIL_SERVER = ROOT / "tests/unit/executors/smtp_server.py"
 
 class NotificationTest(TestCase):
     def setUp(self):
-        self.node = Node()
+        self.clock = self.enterContext(Clock())
+        self.node = Node(clock=self.clock)
         self.addCleanup(self.node.close)
         self.node.start()
         wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")
@@ -39,15 +41,19 @@ class NotificationTest(TestCase):
         with Receiver() as chat, tempfile.TemporaryDirectory() as folder:
             said = Path(folder, "said")
             Path(folder).chmod(0o777)
-            self.notifier("chat", webhook={"url": chat.url + "/hook", "form": "slack"})
-            self.notifier("mail", executor="smtp", config={
+            self.notifier("chat", webhook={"url": chat.url + "/hook", "form": "slack"}, group_wait="5m")
+            self.notifier("mail", group_wait="5m", executor="smtp", config={
                 "host": "127.0.0.1", "port": port, "tls": "none", "from": "chronos@example.com", "to": ["ops@example.com"]})
-            self.notifier("script", command=f'echo "$CHRONOS_EVENT $CHRONOS_EVENT_TOTAL: $CHRONOS_EVENT_SUBJECT" >> {said}')
+            self.notifier("script", group_wait="5m", command=f'echo "$CHRONOS_EVENT $CHRONOS_EVENT_TOTAL: $CHRONOS_EVENT_SUBJECT" >> {said}')
             for number in range(50):
                 self.node.create(name=f"job-{number}", schedule="@manually", command=f"exit {number + 1}")
             for number in range(50):
                 self.node.trigger(f"job-{number}")
-            wait_for(lambda: chat.received and mail.exists() and said.exists(), "the messages")
+            wait_for(lambda: self.node.metric('chronos_runs_total{status="failed"}') == 50, "the runs to fail")
+            self.assertEqual(chat.received, [])
+            self.clock.step(5 * 60)
+            for name in ("mail", "script"):
+                wait_for(lambda name=name: self.all_ended(name), f"the message of {name}")
             runs = wait_for(lambda: self.all_ended("chat"), "the end of the message")
             self.assertEqual([run["status"] for run in runs], ["success"], runs)
             blocks = json.loads(chat.received[0][3])["blocks"]
@@ -69,7 +75,7 @@ class NotificationTest(TestCase):
             self.node.create(name="backup", schedule="@manually", command=f"test -e {folder}/good")
             for _ in range(2):
                 self.assertEqual(self.node.ended(self.node.trigger("backup")["id"])["status"], "failed")
-            wait_for(lambda: len(hook.received) == 2, "a second attempt to send the message", 60)
+            self.clock.step_until(lambda: len(hook.received) == 2, "a second attempt to send the message", step_s=0.5)
             Path(folder, "good").touch()
             self.assertEqual(self.node.ended(self.node.trigger("backup")["id"])["status"], "success")
             wait_for(lambda: len(hook.received) == 3, "the message about the recovery")

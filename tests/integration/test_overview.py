@@ -13,7 +13,7 @@ import time
 import unittest
 
 from harness import BUILD, DEADLINE_S, Node, TestCase, rfc3339, wait_for
-from members import Cluster
+from members import QuickCluster
 
 CTL = str(BUILD / "bin" / "chronosctl")
 HOUR_S = 3600
@@ -100,7 +100,7 @@ class Overview(TestCase):
             self.problem(node.get(f"/api/v1/executions/{run}/output?format=marks&follow=true"), 400, "MALFORMED", "takes no offset")
 
     def test_nodes(self):
-        with Cluster() as cluster:
+        with QuickCluster().steady() as cluster:
             cluster.nodes[0].create(name="slow", schedule="@manually", command="exec sleep 600")
             ran = cluster.nodes[0].trigger("slow")["id"]
             wait_for(lambda: cluster.nodes[0].execution(ran)["status"] == "running", "the run")
@@ -108,11 +108,11 @@ class Overview(TestCase):
             for node in cluster.nodes:
                 def rows():
                     found = {n["id"]: n for n in node.get("/api/v1/cluster/nodes").json["nodes"]}
-                    return found if sum(n["running"] for n in found.values()) == 1 else None
-                found = wait_for(rows, "the node to know the run")
+                    is_fresh = all(n["last_contact_ms"] < 10000 for n in found.values())
+                    return found if is_fresh and sum(n["running"] for n in found.values()) == 1 else None
+                found = wait_for(rows, "the node to know the run, and to hear from each node")
                 for other in cluster.nodes:
                     self.assertEqual(found[other.name]["http_address"], f"http://127.0.0.1:{other.port}")
-                    self.assertLess(found[other.name]["last_contact_ms"], 10000)
                 self.assertEqual(found[where]["running"], 1)
             gone = cluster.followers()[0]
             gone.kill9()

@@ -4,7 +4,7 @@ import json
 import unittest
 
 from harness import TestCase
-from members import Cluster
+from members import QuickCluster
 
 JOBS = "/api/v1/jobs"
 
@@ -16,7 +16,7 @@ def hook(name, **more):
 class PassesTest(TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster()
+        cls.cluster = QuickCluster().steady()
         node = cls.cluster.nodes[1]
         node.config = node.config.replace("  shell: {}", "  shell: {}\n  http: false")
         cls.cluster.__enter__()

@@ -3,15 +3,16 @@
 import unittest
 
 from harness import TestCase, instant, wait_for
-from members import Cluster, Member, write
+from members import Member, QuickCluster, write
 
+LEASE = "  lease_timeout: 10m"
 WHERE = {"schedule": "@manually", "command": "echo $CHRONOS_NODE_ID", "concurrency": "allow"}
 
 
 class Placement(TestCase):
     def cluster(self, **texts):
         """Starts three nodes; the named ones (n1="disk=ssd") have tags."""
-        cluster = Cluster(extra="  lease_timeout: 5s")
+        cluster = QuickCluster(extra=LEASE)
         for node in cluster.nodes:
             self.tag(node, texts.get(f"n{node.number}", ""))
         return cluster
@@ -69,7 +70,7 @@ class Placement(TestCase):
         return (run["status"], run["reason"]) == ("pending", "no_node")
 
     def test_no_node_until_one_joins(self):
-        with self.cluster(n2="disk=ssd") as cluster:
+        with self.cluster(n2="disk=ssd").steady() as cluster:
             leader = cluster.leader()
             gpu = write(leader, name="gpu", placement={"tags": {"gpu": "yes"}}, **WHERE)
             scheduled = write(leader, name="scheduled", placement={"tags": {"gpu": "yes"}}, **{**WHERE, "schedule": "* * * * * *"},
@@ -90,7 +91,7 @@ class Placement(TestCase):
             for execution in waiting[:3]:
                 self.assertTrue(self.waits(leader, execution))
 
-            fourth = Member(4, peers=cluster.nodes, extra="  lease_timeout: 5s")
+            fourth = Member(4, peers=cluster.nodes, extra=LEASE).steady()
             self.tag(fourth, "gpu=yes")
             cluster.nodes.append(fourth)
             fourth.start()
@@ -99,16 +100,17 @@ class Placement(TestCase):
             self.assertEqual(self.runs(leader, gpu, 3), {"chronos-4"})
 
     def test_no_node_until_the_window_is_over(self):
-        with self.cluster(n2="disk=ssd") as cluster:
+        with self.cluster(n2="disk=ssd").steady() as cluster:
             leader, other = cluster.leader(), cluster.followers()[0]
             wanted = {"placement": {"tags": {"gpu": "yes"}}, **WHERE}
-            short, forever = write(leader, name="short", catchup_window="10s", **wanted), write(leader, name="forever", **wanted)
+            short, forever = write(leader, name="short", catchup_window="2m", **wanted), write(leader, name="forever", **wanted)
             before = other.metric('chronos_missed_runs_total{reason="catchup_window"}')
             started = leader.trigger(short["id"]), leader.trigger(forever["id"])
             self.assertTrue(self.waits(leader, started[0]["id"]))
-            run = leader.ended(started[0]["id"], deadline_s=60)
+            cluster.clock.step(120)
+            run = leader.ended(started[0]["id"])
             self.assertEqual((run["status"], run["reason"], run["attempts"]), ("skipped", "catchup_window", []))
-            self.assertGreaterEqual(instant(run["completed_at"]) - instant(run["scheduled_time"]), 10)
+            self.assertGreaterEqual(instant(run["completed_at"]) - instant(run["scheduled_time"]), 120)
             self.assertTrue(self.waits(leader, started[1]["id"]))
             wait_for(lambda: other.metric('chronos_missed_runs_total{reason="catchup_window"}') == before + 1, "it to be counted as missed")
 

@@ -6,7 +6,7 @@ import unittest
 
 from ctl import CTL, RUN_FAILED
 from harness import TestCase, wait_for
-from members import Cluster, write
+from members import QuickCluster, write
 
 COMMAND = "echo $CHRONOS_NODE_ID $CHRONOS_IDEMPOTENCY_KEY"
 THREE = ["chronos-1", "chronos-2", "chronos-3"]
@@ -14,7 +14,7 @@ THREE = ["chronos-1", "chronos-2", "chronos-3"]
 
 class PlacementAll(TestCase):
     def cluster(self, **tags):
-        cluster = Cluster(extra="  lease_timeout: 5s")
+        cluster = QuickCluster(extra="  lease_timeout: 120s").steady()
         for node in cluster.nodes:
             node.environment["CHRONOS_CLUSTER_TAGS"] = tags.get(f"n{node.number}", "")
         return cluster
@@ -83,7 +83,9 @@ class PlacementAll(TestCase):
             again = leader.trigger(job["id"])
             self.assertEqual([leader.execution(one)["reason"] for one in again["executions"]], ["overlap"] * 3)
             lost.kill9()
-            gone = leader.ended(self.runs(leader, triggered)[lost.name]["id"], deadline_s=60)
+            for _ in range(12):  # the lease, and the tenth that the leader adds
+                cluster.step(12)
+            gone = leader.ended(self.runs(leader, triggered)[lost.name]["id"])
             self.assertEqual((gone["status"], gone["reason"], gone["node_id"]), ("lost", "node_loss", lost.name))
             self.assertEqual(len(gone["attempts"]), 1)
             now = self.runs(leader, triggered)
@@ -100,7 +102,7 @@ class PlacementAll(TestCase):
             wait_for(lambda: leader.execution(there[lost.name]["id"])["status"] == "running", "its run")
 
     def test_a_node_that_restarts_within_its_lease(self):
-        with Cluster(extra="  lease_timeout: 30s") as cluster:
+        with self.cluster() as cluster:
             self.all_have(cluster)
             leader, restarted = cluster.leader(), cluster.followers()[0]
             job = write(leader, name="long", schedule="@manually", command="sleep 300", placement="all")

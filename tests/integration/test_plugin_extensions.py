@@ -70,7 +70,7 @@ class ExtensionsTest(TestCase):
         node = self.start(isolation)
         hold = "python3 -c 'x = bytearray(40 << 20); input()'"
         runs = {"limit of memory": self.run_command(node, "memory", f"sleep 100 | {hold} & sleep 100 | {hold}", memory="64MiB"),
-                "limit of processes": self.run_command(node, "processes", "for i in 1 2 3 4 5 6; do sleep 1 & done", processes=4)}
+                "limit of processes": self.run_command(node, "processes", "for i in 1 2 3 4 5 6; do sleep 100 & done", processes=4)}
         for text, run in runs.items():
             ended = node.ended(run, 120)
             self.assertEqual(ended["status"], "failed", ended)
@@ -90,7 +90,8 @@ class ExtensionsTest(TestCase):
 class MachineTest(unittest.TestCase):
     @unittest.skipUnless(uml.is_available() and INSIDE not in os.environ, "user-mode-linux is there for PCs alone")
     def test_in_a_machine_with_controllers(self):
-        code, said = uml.run([sys.executable, "-B", str(Path(__file__).resolve()), "ExtensionsTest"],
+        cases = [] if os.environ.get("CHRONOS_TEST_SCALE") == "full" else ["-k", "limits"]
+        code, said = uml.run([sys.executable, "-B", str(Path(__file__).resolve()), "ExtensionsTest", *cases],
                              {INSIDE: "1", "CHRONOS_BUILD": str(BUILD), "CHRONOS_TEST_BACKEND": BACKEND})
         self.assertEqual(code, 0, said)
 

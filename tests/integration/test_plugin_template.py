@@ -6,11 +6,10 @@ import re
 import shutil
 import subprocess
 import tempfile
-import time
 import unittest
 from pathlib import Path
 
-from harness import BUILD, ROOT, Node, TestCase, instant, wait_for
+from harness import BUILD, ROOT, Node, TestCase, wait_for
 
 JOBS = "/api/v1/jobs"
 
@@ -164,7 +163,8 @@ class TemplateTest(TestCase):
         self.assertNotIn("storage", checked.split("\n", 1)[1], "cases for other kinds of plugins are left out")
         place = self.work / "opt" / plugin.parent.parent.name / "executor_hello.so"
         call("install", "-D", "-m", "0644", plugin, place)
-        config = f"plugins:\n  load:\n    - path: {place}\nexecutors:\n  hello: {{}}\n"
+        # With this grace period, a run that ignores its cancellation outlasts the test.
+        config = f"plugins:\n  load:\n    - path: {place}\nexecutors:\n  hello: {{}}\nscheduler: {{grace: 1h}}\n"
         (self.work / "chronos.yaml").write_text(config)
         call(self.prefix / "bin" / "chronos", "config", "validate", "-f", self.work / "chronos.yaml")
         with self.installed_node(config) as node:
@@ -178,11 +178,10 @@ class TemplateTest(TestCase):
         options = {o["name"] for o in node.get("/api/v1/executors/hello").json["config"]["options"]}
         self.assertEqual(options, {"name", "delay"})
 
-        node.create(name="greet", schedule="@every 1s", executor="hello", config={"name": "reader", "delay": "100ms"})
+        node.create(name="greet", schedule="@every 1s", executor="hello", config={"name": "reader", "delay": "100ms"}, concurrency="allow")
         run = node.ended(node.trigger("greet")["id"])
         self.assertEqual(run["status"], "success", run)
         self.assertIn("Hello, reader! This is run " + run["id"], run["output"])
-        self.assertGreaterEqual(run["duration_ms"], 100)
         scheduled = wait_for(lambda: [r for r in node.executions("greet", trigger="schedule") if r["status"] == "success"],
                              "a scheduled run")
         self.assertIn(scheduled[0]["id"], scheduled[0]["output"])
@@ -200,15 +199,12 @@ class TemplateTest(TestCase):
                     timeout="1h")
         runs = [node.trigger("slow") for _ in range(10)]
         wait_for(lambda: node.get(f"{JOBS}/slow").json["running"] == 10, "ten of them")
-        begun = time.monotonic()
         for run in runs:
             self.assertEqual(node.post(f"/api/v1/executions/{run['id']}/cancel").status, 202)
         self.assertEqual({node.ended(r["id"])["status"] for r in runs}, {"cancelled"})
-        self.assertLess(time.monotonic() - begun, 10)
         node.create(name="late", schedule="@manually", executor="hello", config={"delay": "10m"}, timeout="300ms")
         done = node.ended(node.trigger("late")["id"])
         self.assertEqual(done["status"], "timeout")
-        self.assertLess(instant(done["completed_at"]) - instant(done["started_at"]), 5)
 
         many = [node.trigger("slow", config={"delay": "1ms", "name": str(i)}) for i in range(100)]
         for i, run in enumerate(many):

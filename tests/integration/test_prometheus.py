@@ -166,7 +166,7 @@ class Scraping(TestCase):
         wait_for(lambda: set(prometheus.query("chronos_raft_peers_reachable").values()) == {3}, "all to reach each other")
         self.assertEqual(set(prometheus.query("chronos_jobs").values()), {1})
         self.assertGreater(min(prometheus.query("chronos_raft_applied_index").values()), 0)
-        self.assertLess(max(prometheus.query("chronos_raft_last_contact_seconds").values()), 10)
+        wait_for(lambda: 0 < max(prometheus.query("chronos_raft_last_contact_seconds").values()) < 1, "a scrape soon after a heartbeat")
 
     def rules_as_in_the_guide(self, prometheus):
         rules = wait_for(lambda: (r := prometheus.rules()) and all(rule["health"] == "ok" for rule in r.values()) and r, "the rules")

@@ -7,7 +7,7 @@ import time
 import unittest
 
 from harness import BUILD, Node, TestCase, wait_for
-from members import Cluster, write
+from members import QuickCluster, write
 
 PLUGIN = BUILD / "tests" / "abi" / "plugins" / "executor_crash.so"
 LEASE = "  lease_timeout: 5s\n"
@@ -29,7 +29,7 @@ class ClusterTest(TestCase):
     def cluster(self):
         place = Node()
         self.addCleanup(place.close)
-        cluster = Cluster(3, extra=LEASE + config(place.work / "plugins"))
+        cluster = QuickCluster(3, extra=LEASE + config(place.work / "plugins"))
         self.addCleanup(cluster.__exit__)
         cluster.__enter__()
         wait_for(lambda: cluster.leader().status()["feature_level"] == 3, "feature level 3")
@@ -77,7 +77,8 @@ class ClusterTest(TestCase):
         self.assertEqual((job["quarantined"]["executor"], job["quarantined"]["version"], job["quarantined"]["function"]),
                          ("crash", "1.2", "start"))
         self.goes_on(cluster)
-        time.sleep(6)  # longer than a lease: nobody gets the run again
+        cluster.clock.step(6)  # longer than a lease: nobody gets the run again
+        self.goes_on(cluster)
         self.assertEqual(len(cluster.running()), 3)
         run = cluster.leader().executions("fatal")[0]
         self.assertEqual((run["status"], len(run["attempts"])), ("lost", 2))

@@ -4,7 +4,7 @@ import re
 import unittest
 
 from harness import BUILD, Node, TestCase, wait_for
-from members import Cluster
+from members import QuickCluster
 from values import Steps
 
 PROBE = BUILD / "tests" / "plugins" / "executor_probe.so"
@@ -50,7 +50,7 @@ class ReattachTest(TestCase):
 class ClusterTest(TestCase):
     def test_each_node_ends_once(self):
         """Whether it leads or follows: the other nodes do not take its runs."""
-        with Cluster(extra=EXECUTOR) as cluster:
+        with QuickCluster(extra=EXECUTOR) as cluster:
             gate = cluster.nodes[0].work / "gate"
             cluster.nodes[0].create(name="away", schedule="@manually", executor="probe", concurrency="allow",
                                     config={"act": "detached", "gate": str(gate)})

@@ -3,14 +3,13 @@
 import os
 import subprocess
 import tempfile
-import time
 import unittest
 
 from harness import BUILD, TestCase, wait_for
-from members import Cluster, write
+from members import QuickCluster, write
 
-LONG = "  lease_timeout: 120s"  # longer than any test here
-SHORT = "  lease_timeout: 5s"
+LEASE_S = 120  # longer than any test here
+LONG = f"  lease_timeout: {LEASE_S}s"
 
 
 class Gate:
@@ -58,9 +57,14 @@ class Removal(TestCase):
     def is_member(self, asked, node):
         return any(p["id"] == node.name for p in asked.status()["peers"])
 
-    def wait_until_out(self, cluster, node, deadline_s=None):
+    def wait_until_out(self, cluster, node):
         others = [n for n in cluster.running() if n is not node]
-        wait_for(lambda: not any(self.is_member(n, node) for n in others), f"{node.name} to be out", deadline_s)
+        wait_for(lambda: not any(self.is_member(n, node) for n in others), f"{node.name} to be out")
+
+    def step_lease(self, cluster):
+        """Steps over the lease, the tenth that the leader adds, and one step more, which may pass before the leader begins to count."""
+        for _ in range(12):
+            cluster.step(LEASE_S / 10)
 
     def release(self, cluster, node):
         """The node is no longer a member, and the others work."""
@@ -73,7 +77,7 @@ class Removal(TestCase):
             node.close()
 
     def test_the_next_leader_gives_it_no_runs(self):
-        with Cluster(size=4, extra=LONG) as cluster:
+        with QuickCluster(size=4, extra=LONG).steady() as cluster:
             leader = cluster.settle()
             job = write(leader, name="tick", schedule="* * * * * *", command="true", on_node_loss="fail")
             gone = cluster.followers()[0]
@@ -89,7 +93,7 @@ class Removal(TestCase):
 
     def test_it_leaves_when_its_runs_have_ended(self):
         gate = Gate(self)
-        with Cluster(extra=LONG) as cluster:
+        with QuickCluster(extra=LONG).steady() as cluster:
             leader = cluster.settle()
             execution, gone = self.run_on_follower(cluster, gate.command)
             asked = next(n for n in cluster.nodes if n is not leader and n is not gone)
@@ -113,14 +117,17 @@ class Removal(TestCase):
             self.release(cluster, gone)
 
     def test_it_leaves_after_a_lease_at_the_latest(self):
-        with Cluster(extra=SHORT) as cluster:
+        with QuickCluster(extra=LONG).steady() as cluster:
             leader = cluster.settle()
             execution, gone = self.run_on_follower(cluster, "[ $CHRONOS_ATTEMPT = 2 ] || exec sleep 300")
-            began = time.monotonic()
             self.remove(gone, gone)
+            for _ in range(6):
+                cluster.step(LEASE_S / 10)
+            self.assertTrue(self.is_draining(leader, gone))
+            self.step_lease(cluster)
             self.wait_until_out(cluster, gone)
-            self.assertGreater(time.monotonic() - began, 4.5)
             self.assertIn(f"a node is removed node={gone.name} had_runs=true", leader.log())
+            self.step_lease(cluster)
             run = leader.ended(execution)  # the remaining run counts as lost with its node
             self.assertEqual((run["status"], len(run["attempts"])), ("success", 2))
             self.assertEqual((run["attempts"][0]["node_id"], run["attempts"][0]["outcome"]), (gone.name, "lost"))
@@ -128,17 +135,18 @@ class Removal(TestCase):
             self.release(cluster, gone)
 
     def test_a_dead_node_leaves_within_a_lease(self):
-        with Cluster(extra=SHORT) as cluster:
+        with QuickCluster(extra=LONG).steady() as cluster:
             leader = cluster.settle()
             execution, gone = self.run_on_follower(cluster, "[ $CHRONOS_ATTEMPT = 2 ] || exec sleep 300")
             gone.kill9()
             self.remove(leader, gone)
-            self.wait_until_out(cluster, gone, 15)
+            self.step_lease(cluster)
+            self.wait_until_out(cluster, gone)
             self.assertEqual(leader.ended(execution)["status"], "success")
             self.release(cluster, gone)
 
     def test_a_dead_node_without_runs_leaves_at_once(self):
-        with Cluster(extra=LONG) as cluster:
+        with QuickCluster(extra=LONG).steady() as cluster:
             gone = cluster.followers()[0]
             gone.kill9()
             self.assertEqual(cluster.leader().delete(f"/api/v1/cluster/nodes/{gone.name}").status, 204)
@@ -146,7 +154,7 @@ class Removal(TestCase):
 
     def test_another_leader_goes_on_with_it(self):
         gate = Gate(self)
-        with Cluster(extra=LONG) as cluster:
+        with QuickCluster(extra=LONG) as cluster:
             leader = cluster.settle()
             execution, gone = self.run_on_follower(cluster, gate.command)
             self.remove(leader, gone)
@@ -162,7 +170,7 @@ class Removal(TestCase):
 
     def test_the_leader_drains_once_another_leads(self):
         gate = Gate(self)
-        with Cluster(extra=LONG) as cluster:
+        with QuickCluster(extra=LONG) as cluster:
             gone = cluster.settle()
             execution, _ = self.run_on(cluster, gate.command, lambda node: node is gone)
             asked = cluster.followers()[0]
@@ -174,7 +182,7 @@ class Removal(TestCase):
             self.release(cluster, gone)
 
     def test_an_idle_leader_leaves_at_once(self):
-        with Cluster(extra=LONG) as cluster:
+        with QuickCluster(extra=LONG) as cluster:
             gone = cluster.settle()
             other = cluster.followers()[0]
             self.assertEqual(other.delete(f"/api/v1/cluster/nodes/{gone.name}").status, 204)
@@ -183,7 +191,7 @@ class Removal(TestCase):
 
     def test_leader_after_leader(self):
         """Each removal closes the links that carry its answer; sent to a follower, and to the leader itself."""
-        with Cluster(5, extra=LONG) as cluster:
+        with QuickCluster(5, extra=LONG) as cluster:
             for asks_itself in (False, True, False):
                 gone = cluster.settle()
                 asked = gone if asks_itself else cluster.followers()[0]
@@ -195,7 +203,7 @@ class Removal(TestCase):
 
     def test_a_join_takes_it_back(self):
         gate = Gate(self)
-        with Cluster(extra=LONG) as cluster:
+        with QuickCluster(extra=LONG).steady() as cluster:
             leader = cluster.settle()
             execution, node = self.run_on_follower(cluster, gate.command)
             self.remove(leader, node)
@@ -214,7 +222,7 @@ class Removal(TestCase):
 
     def test_chronosctl_waits_for_it(self):
         gate = Gate(self)
-        with Cluster(extra=LONG) as cluster:
+        with QuickCluster(extra=LONG) as cluster:
             leader = cluster.settle()
             _, gone = self.run_on_follower(cluster, gate.command)
             out, told = self.ctl(leader, "--no-wait", gone.name).communicate(timeout=60)

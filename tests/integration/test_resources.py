@@ -1,10 +1,9 @@
 # ctest: timeout=600
 """Calendars, locks, pauses and notifiers on real nodes: what they do to runs, and that they survive a change of leader."""
-import time
 import unittest
 
 from harness import Node, Receiver, TestCase, instant, rfc3339, wait_for
-from members import Cluster
+from members import QuickCluster
 
 EACH_SECOND = {"schedule": "* * * * * *", "command": "true"}
 
@@ -67,11 +66,11 @@ class Resources(TestCase):
             self.assertEqual(node.metric("chronos_paused"), 0)
 
     def test_pause_holds_through_a_change_of_leader(self):
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             leader = cluster.leader()
             leader.create(name="a", **EACH_SECOND)
             follower = next(n for n in cluster.nodes if n is not leader)
-            until = time.time() + 12
+            until = cluster.clock.now() + 600
             pause = follower.post("/api/v1/pauses", {"until": rfc3339(until)})
             self.assertEqual(pause.status, 201, pause)
             follower.put("/api/v1/locks/disk", {"capacity": 3})
@@ -80,6 +79,9 @@ class Resources(TestCase):
             new = cluster.leader()
             self.assertEqual(new.get("/api/v1/locks/disk?consistent=true").json["capacity"], 3)
             self.assertEqual(new.metric("chronos_paused"), 1)
+            before = dropped(new, "a", "paused")
+            wait_for(lambda: dropped(new, "a", "paused") > before, "the new leader to drop a slot")
+            cluster.clock.step(until - cluster.clock.now())
             wait_for(lambda: any(instant(r["scheduled_time"]) >= until - 0.001 for r in new.executions("a")), "a run after the pause")
             began = instant(pause.json["from"])
             during = [r["scheduled_time"] for r in new.executions("a") if began <= instant(r["scheduled_time"]) < until - 0.001]

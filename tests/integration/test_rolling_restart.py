@@ -1,63 +1,50 @@
-"""The nodes restart one after the other, as in an upgrade, while a hundred jobs are due every second: no run is lost, repeated or late."""
+"""The nodes restart one after the other, as in an upgrade, while a hundred jobs are due: no run is lost, repeated or held back."""
 # ctest: once release
 import time
 import unittest
-from collections import defaultdict
 
-from harness import ENDED, TestCase, instant, wait_for
-from members import Cluster
+from harness import ENDED, TestCase, instant, rfc3339, wait_for
+from members import QuickCluster, hears_leader
 
 JOBS = 100
-# If a hand-over fails, the others elect a leader within five times election_timeout (docs/reference/guarantees.md), which is 1 s here. A run that
-# waits for the lease of a stopped node starts after 33 s.
-LATE_S = 5
+PERIOD_S = 300
+MIDNIGHT = instant("2035-01-01T00:00:00Z")
+# A run that waits for the lease of a stopped node does not start within the test.
+CONFIG = "  lease_timeout: 1h\nscheduler: {misfire_threshold: 4m}"
 
 
 class RollingRestartTest(TestCase):
-    def restart(self, node, after_s):
-        """Sends the signal this long after a full second, while the runs of that second are being assigned and started."""
-        time.sleep(1 - time.time() % 1 + after_s)
+    def stop(self, node, due, after_ms):
+        """Sends the signal so long after a due time, while the runs are being assigned and started. Any other time must work, too."""
+        node.clock.step(due - 0.03 - node.clock.now())
+        time.sleep(max(0, due + after_ms / 1000 - node.clock.now()))
         self.assertEqual(node.stop(), 0, node.log())
-        node.start()
 
-    def runs_until(self, node, end):
-        """Runs of the slots up to `end`, by job, after all have ended."""
+    def check(self, node, due):
         def ended():
-            runs = [r for r in node.executions() if instant(r["scheduled_time"]) <= end]
-            last = [r for r in runs if instant(r["scheduled_time"]) == end]
-            return runs if len(last) >= JOBS and all(r["status"] in ENDED for r in runs) else None
-        jobs = defaultdict(list)
-        for run in wait_for(ended, "the runs to end", 60):
-            jobs[run["job_name"]].append(run)
-        return jobs
+            runs = node.executions(since=rfc3339(due))
+            return len(runs) >= JOBS and all(run["status"] in ENDED for run in runs) and runs
+        wait_for(lambda: node.metric("chronos_open_runs") == 0, "the runs to end")
+        runs = wait_for(ended, "a run of each job")
+        self.assertEqual(sorted((run["job_name"], run["scheduled_time"], run["status"], len(run["attempts"]), run["trigger"]) for run in runs),
+                         sorted((f"job-{i}", rfc3339(due), "success", 1, "schedule") for i in range(JOBS)))
 
-    def check(self, jobs, end):
-        late = 0
-        for name, runs in jobs.items():
-            slots = sorted(instant(r["scheduled_time"]) for r in runs)
-            self.assertEqual(slots, [slots[0] + i for i in range(int(end - slots[0]) + 1)], f"{name}: a slot is missing or doubled")
-            for run in runs:
-                self.assertEqual((run["status"], len(run["attempts"]), run["trigger"]), ("success", 1, "schedule"), run)
-                late = max(late, instant(run["started_at"]) - instant(run["scheduled_time"]))
-        self.assertLess(late, LATE_S, "a run started late")
-        return late
-
-    def test_nothing_is_lost_or_late(self):
-        with Cluster() as cluster:
+    def test_nothing_is_lost_or_held_back(self):
+        with QuickCluster(extra=CONFIG, now=MIDNIGHT + 1) as cluster:
             node = cluster.leader()
             for i in range(JOBS):
-                node.create(name=f"job-{i}", schedule="* * * * * *", command="true", concurrency="allow")
-            for after_ms, node in enumerate(cluster.nodes):
-                self.restart(node, after_ms / 1000)
-            for after_ms in range(0, 20, 4):  # whichever node is the leader
-                self.restart(cluster.settle(), after_ms / 1000)
-            end = int(time.time())
-            jobs = self.runs_until(cluster.leader(), end)
-            self.assertEqual(len(jobs), JOBS)
-            self.check(jobs, end)
+                node.create(name=f"job-{i}", schedule="*/5 * * * *", command="true", concurrency="allow")
+            turns = [*zip(cluster.nodes, range(3)), *((None, after_ms) for after_ms in range(0, 20, 4))]
+            for turn, (chosen, after_ms) in enumerate(turns, 1):
+                leader = cluster.settle()
+                node, due = chosen or leader, MIDNIGHT + turn * PERIOD_S
+                self.stop(node, due, after_ms)
+                self.check(cluster.leader(), due)  # while the node is down
+                node.start()
+            self.assertEqual(len(cluster.settle().executions()), len(turns) * JOBS)
 
     def test_a_run_is_cancelled_on_a_node_that_hands_over(self):
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             node = cluster.leader()
             node.create(name="long", schedule="@manually", command="sleep 300", concurrency="allow")
             runs = [node.trigger("long")["id"] for _ in cluster.nodes]  # each run goes to the node with the fewest runs
@@ -77,7 +64,7 @@ class RollingRestartTest(TestCase):
 
     def test_all_stop_together(self):
         """No node hands leadership to one that is stopping too, because the end of a run cannot be committed while leadership moves."""
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             node = cluster.leader()
             gate = node.work / "gate"
             node.create(name="last", schedule="@manually", command=f"until [ -e {gate} ]; do sleep 0.05; done", concurrency="allow")
@@ -89,7 +76,7 @@ class RollingRestartTest(TestCase):
                 wait_for(lambda: node.get("/ready").json.get("code") == "SHUTTING_DOWN", "the signal to be taken")
             leader = cluster.leader()
             term = leader.status()["term"]
-            time.sleep(1)  # time in which leadership could move dozens of times
+            hears_leader(cluster.followers()[0], 5)  # meanwhile leadership could move dozens of times
             self.assertLessEqual(leader.status()["term"] - term, 1)
             gate.touch()
             for node in cluster.nodes:

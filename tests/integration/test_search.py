@@ -11,7 +11,7 @@ from urllib.parse import urlencode
 from agents import LISTENS
 from fleet import Fleet
 from harness import BUILD, DEADLINE_S, Node, TestCase, wait_for
-from members import Cluster
+from members import QuickCluster
 
 SEARCHES_MAX, SEARCH_TEXT_MAX, SEARCH_MATCHES_DEFAULT, SEARCH_MATCHES_MAX = 4, 256, 200, 100000
 LONG = "seq -f 'row %g.' 40000"  # more than a record and a window hold
@@ -162,7 +162,7 @@ class ClusterTest(TestCase):
             wait_for(lambda: [one["status"] for one in node.executions("everywhere")] == ["success"] * len(cluster.nodes), "the runs")
 
     def test_other_nodes_and_one_that_is_away(self):
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             self.start(cluster)
             asked, (away, _) = cluster.leader(), cluster.followers()
             matches, end = search(asked, "row 2000", limit=1000)
@@ -177,7 +177,7 @@ class ClusterTest(TestCase):
             self.assertIn(f"Node {away.name} did not answer", err)
 
     def test_older_runs_on_all_hosts_are_the_same_on_every_node(self):
-        with Cluster(extra=LISTENS) as cluster, Fleet(cluster.leader()) as fleet:
+        with QuickCluster(extra=LISTENS) as cluster, Fleet(cluster.leader()) as fleet:
             fleet.add("web-1")
             fleet.job("all", command="seq 2000; echo NEEDLE; seq 2000")
             runs = [fleet.run("all")["id"] for _ in range(4)]
@@ -197,7 +197,7 @@ class ClusterTest(TestCase):
                 self.assertIn(b"NEEDLE", asked.get(f"{oldest}/output?host=web-1{query}").body)
 
     def test_older_members_are_not_asked(self):
-        cluster = Cluster(2)
+        cluster = QuickCluster(2)
         cluster.nodes[0].environment["CHRONOS_TEST_FEATURE_LEVEL"] = "2"
         with cluster:
             self.start(cluster)

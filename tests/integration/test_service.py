@@ -2,6 +2,7 @@
 # ctest: once
 import os
 import re
+import select
 import signal
 import socket
 import tempfile
@@ -9,11 +10,12 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import Node, TestCase, wait_for
+from clock import Clock
+from harness import DEADLINE_S, Node, TestCase, wait_for
 from members import free_port
 
 WATCHDOG_MS = 300
-READY_WAIT_S = 5  # core/daemon/service.h
+READY_WAIT_S = TELL_S = 5  # core/daemon/service.h
 
 
 class Manager:
@@ -25,8 +27,8 @@ class Manager:
         path = str(Path(self.work.name) / "notify")
         self.name = "@" + path if abstract else path
         self.socket.bind("\0" + path if abstract else path)
-        self.socket.settimeout(30)
-        self.told = []  # (seconds, {name: value}) of each datagram
+        self.socket.settimeout(DEADLINE_S)
+        self.told = []  # {name: value} of each datagram
 
     def environment(self, watchdog_ms=WATCHDOG_MS, **more):
         return {"NOTIFY_SOCKET": self.name, "WATCHDOG_USEC": str(watchdog_ms * 1000), **more}
@@ -37,9 +39,12 @@ class Manager:
             text = self.socket.recv(4096).decode()
             assert text.endswith("\n"), text
             fields = dict(line.split("=", 1) for line in text.splitlines())
-            self.told.append((time.monotonic(), fields))
+            self.told.append(fields)
             if wanted in fields:
                 return fields
+
+    def has_message(self):
+        return bool(select.select([self.socket], [], [], 0)[0])
 
     def close(self):
         self.socket.close()
@@ -52,8 +57,8 @@ class ServiceTest(TestCase):
         self.addCleanup(manager.close)
         return manager
 
-    def node(self, environment, config=None):
-        node = Node(config, environment=environment)
+    def node(self, environment, config=None, clock=None):
+        node = Node(config, environment=environment, clock=clock)
         self.addCleanup(node.close)
         node.spawn()
         return node
@@ -65,16 +70,14 @@ class ServiceTest(TestCase):
         for abstract in (False, True):
             with self.subTest(abstract=abstract):
                 manager = self.manager(abstract=abstract)
-                node = self.node(manager.environment())
+                node = self.node(manager.environment(watchdog_ms=30))
                 manager.next("READY")
                 self.port(node)
                 self.assertEqual(node.get("/ready").status, 200, "ready is said once it is so")
-                self.assertIn({"READY": "1", "STATUS": "leads 1 node", "WATCHDOG": "1"}, [fields for _, fields in manager.told])
+                self.assertIn({"READY": "1", "STATUS": "leads 1 node", "WATCHDOG": "1"}, manager.told)
                 manager.told.clear()
-                for _ in range(5):
-                    manager.next("WATCHDOG")
-                spans = [after - before for (before, _), (after, _) in zip(manager.told, manager.told[1:])]
-                self.assertLess(sorted(spans)[len(spans) // 2], WATCHDOG_MS / 1000, "fed within the period")
+                # The regular reports alone would not reach this count before the deadline.
+                wait_for(lambda m=manager: m.next("WATCHDOG") and len(m.told) > 2 * DEADLINE_S / TELL_S, "the watchdog to be fed")
                 node.terminate()
                 last = manager.next("STOPPING")
                 self.assertEqual(last["STATUS"], "stopping: runs may end")
@@ -108,26 +111,34 @@ class ServiceTest(TestCase):
             while True:  # sent before
                 manager.next("WATCHDOG")
         os.kill(node.process.pid, signal.SIGCONT)
-        manager.socket.settimeout(30)
+        manager.socket.settimeout(DEADLINE_S)
         manager.next("WATCHDOG")
 
     def test_a_node_that_nobody_admits_has_started(self):
         """Otherwise `systemctl start` on the first machine would wait for the second."""
         manager = self.manager()
-        begun = time.monotonic()
-        self.node(manager.environment(),
-                  f"cluster: {{raft: {{address: '127.0.0.1:{free_port('127.0.0.1')}', peers: ['127.0.0.1:9']}}}}\n")
+        clock = self.enterContext(Clock())
+        own, absent = (f"127.0.0.1:{free_port('127.0.0.1')}" for _ in range(2))
+        began = clock.now()
+        node = self.node(manager.environment(), f"cluster: {{raft: {{address: '{own}', peers: ['{absent}']}}}}\n", clock)
+        self.port(node)
+        clock.step_until(manager.has_message, "a message")
+        self.assertGreaterEqual(clock.now() - began, READY_WAIT_S)
         self.assertEqual(manager.next("READY")["STATUS"], "asks to be admitted to a cluster")
-        self.assertGreaterEqual(time.monotonic() - begun, READY_WAIT_S)
 
     def test_a_watchdog_of_another_process(self):
+        """The node sends only its regular reports, not one for each millisecond of the run."""
         manager = self.manager()
-        self.node(manager.environment(WATCHDOG_PID="1"))
+        began = time.monotonic()
+        node = self.node(manager.environment(watchdog_ms=3, WATCHDOG_PID="1"))
         manager.next("READY")
-        manager.socket.settimeout(5 * WATCHDOG_MS / 1000)
-        with self.assertRaises(TimeoutError):
-            manager.next("STOPPING")  # no message repeats this often
-        self.assertEqual(len(manager.told), 1)
+        self.port(node)
+        node.create(name="nap", schedule="@manually", command="sleep 0.1")
+        node.ended(node.trigger("nap")["id"])
+        node.terminate()
+        manager.next("STOPPING")
+        regular = (time.monotonic() - began) // TELL_S
+        self.assertLessEqual(len(manager.told), 2 + regular)
 
     def test_an_address_that_cannot_be_used(self):
         for name, said in (("relative/path", True), ("", True), ("/" + 200 * "x", True), ("/nobody/listens/there", False)):

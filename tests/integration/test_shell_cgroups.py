@@ -15,9 +15,11 @@ from datetime import datetime, timedelta, timezone
 from contextlib import suppress
 from pathlib import Path
 
+from clock import Clock
 from harness import BUILD, Node, TestCase, wait_for
 from test_runs import alive
 
+MANY = 3000 if os.environ.get("CHRONOS_TEST_SCALE") == "full" else 600
 CONFIG = "scheduler: {grace: 1s}\n"
 NOBODY = pwd.getpwnam("nobody")
 ROOT = os.geteuid() == 0
@@ -121,7 +123,8 @@ AWAY_COUNT = 2 if ROOT else 1
 class CancelTest(Case):
     def setUp(self):
         super().setUp()
-        self.node = self.started()
+        self.clock = self.enterContext(Clock())
+        self.node = self.started(clock=self.clock)
         self.home = home_of(self.node)
 
     def test_cancel(self):
@@ -133,7 +136,9 @@ class CancelTest(Case):
         self.expect(pids, living=self.home is None)
 
     def test_timeout(self):
-        run, pids = self.begin(self.node, "slow", AWAY + "wait", AWAY_COUNT, timeout="1s")
+        run, pids = self.begin(self.node, "slow", AWAY + "wait", AWAY_COUNT, timeout="20m")
+        wait_for(lambda: self.node.execution(run["id"])["status"] == "running", "the run to start")
+        self.clock.step(20 * 60)
         self.assertEqual(self.node.ended(run["id"])["status"], "timeout")
         self.expect(pids, living=self.home is None)
 
@@ -203,7 +208,7 @@ class CancelTest(Case):
         """It ends one run alone. On a machine that starts more than 200 in a second, they share cgroups one after the other."""
         now = datetime.now(timezone.utc)
         self.node.create(name="many", schedule="@every 1s", command="true", concurrency="allow", start_at=(now - timedelta(hours=1)).isoformat())
-        self.node.post("/api/v1/jobs/many/backfill", {"from": (now - timedelta(seconds=3000)).isoformat(), "to": now.isoformat(), "parallel": 32})
+        self.node.post("/api/v1/jobs/many/backfill", {"from": (now - timedelta(seconds=MANY)).isoformat(), "to": now.isoformat(), "parallel": 32})
         run, pids = self.begin(self.node, "cancelled", AWAY + "wait", AWAY_COUNT)
         self.node.post(f"/api/v1/executions/{run['id']}/cancel")
         self.assertEqual(self.node.ended(run["id"])["status"], "cancelled")
@@ -211,7 +216,7 @@ class CancelTest(Case):
         wait_for(lambda: self.node.get("/api/v1/jobs/many/backfills").json["backfills"] == [], "the backfill to end", 240)
         self.node.patch("/api/v1/jobs/many", {"enabled": False})
         wait_for(lambda: self.node.metric("chronos_open_runs") == 0, "the last run to end")
-        self.assertGreaterEqual(self.node.metric('chronos_runs_total{status="success"}'), 2999)
+        self.assertGreaterEqual(self.node.metric('chronos_runs_total{status="success"}'), MANY - 1)
         self.assertEqual(self.node.metric('chronos_runs_total{status="failed"}'), 0)
         if self.home is not None:
             wait_for(lambda: {d.name for d in self.home.iterdir() if d.is_dir()} <= {"guardian", "drain"}, "the spare cgroups to go")

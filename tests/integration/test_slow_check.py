@@ -6,9 +6,9 @@ import resource
 import shutil
 import socket
 import threading
-import time
 import unittest
 
+from clock import Clock
 from harness import BUILD, Node, TestCase, wait_for
 
 JOBS = "/api/v1/jobs"
@@ -43,7 +43,8 @@ class Asked:
 
 class SlowCheckTest(TestCase):
     def setUp(self):
-        self.node = Node()
+        self.clock = self.enterContext(Clock())
+        self.node = Node(clock=self.clock)
         self.addCleanup(self.node.close)
         place = self.node.work / "plugins"
         place.mkdir(mode=0o755)
@@ -74,12 +75,12 @@ class SlowCheckTest(TestCase):
         self.assertEqual(self.node.delete(f"{JOBS}/another").status, 204)
 
     def test_others_are_served(self):
-        self.assertNotIn("slow plugin call", self.node.log())
+        self.assertNotIn("slow plugin call executor=slow call=validate", self.node.log())
         made, refused = self.ask("POST", JOBS, self.job("a")), self.ask("POST", JOBS, self.job("b", config={"refuse": True}))
         dry = self.ask("POST", f"{JOBS}?dry_run=true", self.job("c"))
-        begun = time.monotonic()
-        while time.monotonic() - begun < 0.5:  # longer than a call may take without a log line
-            self.others_are_served()
+        self.others_are_served()
+        self.clock.step(0.5)  # longer than a call may take without a log line
+        self.others_are_served()
         self.assertFalse(made.has_answer() or refused.has_answer() or dry.has_answer())
         self.gate.touch()
         answer = made.answer()

@@ -2,14 +2,12 @@
 """Snapshots: written on demand and automatically, and used to start a new cluster."""
 import concurrent.futures
 import os
-import re
 import shutil
 import tempfile
-import time
 import unittest
 
 from harness import Node, TestCase, instant, wait_for
-from members import QUIET, Cluster, Member, write
+from members import QUIET, Member, QuickCluster, write
 
 def take(node):
     answer = node.post("/api/v1/cluster/snapshot")
@@ -19,7 +17,7 @@ def take(node):
 
 class Taking(TestCase):
     def test_on_demand(self):
-        with Cluster(size=1) as cluster:
+        with QuickCluster(size=1) as cluster:
             node = cluster.nodes[0]
             for i in range(20):
                 write(node, name=f"job-{i}", **QUIET)
@@ -32,7 +30,7 @@ class Taking(TestCase):
             self.problem(node.post("/api/v1/cluster/snapshot", {"a": 1}), 422, "INVALID", field="/a")
 
     def test_the_newest_stay(self):
-        with Cluster(size=1) as cluster:
+        with QuickCluster(size=1) as cluster:
             node = cluster.nodes[0]
             made = []
             for i in range(5):
@@ -65,7 +63,7 @@ class Taking(TestCase):
             self.assertEqual(node.get("/api/v1/cluster/snapshot").json["snapshots"], made[:0:-1])
 
     def test_a_copy_under_another_name_is_none_of_its_own(self):
-        with Cluster(size=1) as cluster:
+        with QuickCluster(size=1) as cluster:
             node = cluster.nodes[0]
             made = take(node)
             copy = os.path.join(os.path.dirname(made["file"]), "snapshot-123456789")
@@ -76,7 +74,7 @@ class Taking(TestCase):
             self.assertTrue(os.path.exists(copy))
 
     def test_by_itself(self):
-        with Cluster(size=1) as cluster:
+        with QuickCluster(size=1) as cluster:
             node = cluster.nodes[0]
             node.stop()
             node.environment["CHRONOS_CLUSTER_RAFT_SNAPSHOT_THRESHOLD"] = "1000"
@@ -86,23 +84,27 @@ class Taking(TestCase):
             wait_for(lambda: node.get("/api/v1/cluster/snapshot").json["snapshots"], "a snapshot")
 
     def test_the_first_one_comes_after_five_minutes_or_the_interval(self):
-        for age_s, interval, is_due in ((120, "1h", False), (310, "24h", True), (70, "1m", True)):
-            with self.subTest(interval=interval), Cluster(size=1) as cluster:
-                node = cluster.nodes[0]
+        for age_s, interval, due_s in ((120, "1h", 300), (310, "24h", 300), (70, "1m", 60)):
+            with self.subTest(interval=interval), QuickCluster(size=1) as cluster:
+                node, clock = cluster.nodes[0], cluster.clock
                 write(node, name="x", **QUIET)
                 node.stop()
-                made = time.time() - age_s
+                made = clock.now() - age_s
                 os.utime(node.data_dir / "chronos-data", (made, made))  # makes the directory look this old
                 node.environment["CHRONOS_CLUSTER_RAFT_SNAPSHOT_INTERVAL"] = interval
                 node.start()
-                if is_due:
-                    wait_for(lambda: node.get("/api/v1/cluster/snapshot").json["snapshots"], "the first snapshot")
-                else:  # the node checks every ten seconds
-                    time.sleep(11)
-                    self.assertEqual(node.get("/api/v1/cluster/snapshot").json["snapshots"], [])
+
+                def snapshots(node=node):
+                    return node.get("/api/v1/cluster/snapshot").json["snapshots"]
+                while clock.now() - made < due_s - 30:  # the node checks every ten seconds
+                    clock.step(10)
+                    node.ended(node.trigger("x")["id"])
+                    self.assertTrue(snapshots() == [] or clock.now() - made >= due_s - 1)
+                clock.step(max(10, made + due_s - clock.now()))
+                wait_for(snapshots, "the first snapshot")
 
     def test_while_writes_go_on(self):
-        with Cluster() as cluster:
+        with QuickCluster().steady() as cluster:
             node = cluster.followers()[0]
             for i in range(300):
                 write(cluster.leader(), name=f"job-{i}", **QUIET)
@@ -134,7 +136,7 @@ class Restoring(TestCase):
         return node
 
     def test_on_an_empty_directory(self):
-        with Cluster(size=1) as cluster:
+        with QuickCluster(size=1) as cluster:
             other = self.empty_node()
             node = cluster.nodes[0]
             job = write(node, name="done", schedule="@manually", command="echo done")
@@ -158,7 +160,7 @@ class Restoring(TestCase):
             self.assertEqual([j["name"] for j in other.get("/api/v1/jobs").json["jobs"]], ["done", "long", "new"])
 
     def test_what_was_there_is_moved_aside(self):
-        with Cluster(size=1) as cluster:
+        with QuickCluster(size=1) as cluster:
             other = self.empty_node()
             write(cluster.nodes[0], name="restored", **QUIET)
             self.snapshot(cluster.nodes[0])
@@ -172,7 +174,7 @@ class Restoring(TestCase):
 
     def test_what_cannot_be_opened_is_not_replaced(self):
         """The flag is in a service file, and later the node cannot open its data."""
-        with Cluster(size=1) as cluster:
+        with QuickCluster(size=1) as cluster:
             other = self.empty_node()
             write(cluster.nodes[0], name="restored", **QUIET)
             self.snapshot(cluster.nodes[0])
@@ -198,7 +200,7 @@ class Restoring(TestCase):
 
     def test_snapshots_of_before_are_not_of_the_new_cluster(self):
         """Restores an older snapshot where it is: the later ones are not used and stay there."""
-        with Cluster(size=1) as cluster:
+        with QuickCluster(size=1) as cluster:
             node = cluster.nodes[0]
             made = []
             for i in range(30):  # more entries than the new cluster writes, so that the old files have higher numbers
@@ -220,7 +222,7 @@ class Restoring(TestCase):
             self.assertEqual({p.name for p in (node.data_dir / "snapshots").iterdir()}, {m["id"] for m in made + [new, left]})
 
     def test_a_damaged_file(self):
-        with Cluster(size=1) as cluster:
+        with QuickCluster(size=1) as cluster:
             other = self.empty_node()
             write(cluster.nodes[0], name="restored", **QUIET)
             self.snapshot(cluster.nodes[0])
@@ -239,28 +241,33 @@ class Restoring(TestCase):
             self.assertEqual([j["name"] for j in other.get("/api/v1/jobs").json["jobs"]], ["old"])
 
     def runs_after(self, *arguments):
-        """Runs of a job that was due each second during the downtime, counted shortly after the restore."""
-        with Cluster(size=1) as cluster:
-            other = self.empty_node()
-            write(cluster.nodes[0], name="often", schedule="* * * * * *", command="true", missed_run_policy="execute_all",
-                  concurrency="allow")
+        """The hours for which an hourly job has a run. The cluster is down from 00:10 to 05:10."""
+        midnight = instant("2035-01-01T00:00:00Z")
+        with QuickCluster(size=1, now=midnight + 600) as cluster:
+            clock = cluster.clock
+            other = Node("scheduler: {misfire_threshold: 10m}", clock=clock)
+            self.addCleanup(other.close)
+            write(cluster.nodes[0], name="hourly", schedule="@hourly", command="true", missed_run_policy="execute_all", concurrency="allow")
             self.snapshot(cluster.nodes[0])
-            taken = time.time()  # the snapshot has the runs of before
             cluster.nodes[0].kill9()
-            time.sleep(15)  # time in which slots are missed
+            clock.step(5 * 3600)
             self.restored(other, *arguments)
-            began = time.time()
-            wait_for(lambda: len(other.executions()) >= 5, "runs")
-            return [r for r in other.executions() if taken < instant(r["scheduled_time"]) < began - 5]
+            write(other, name="after", **QUIET)
+            clock.step(midnight + 6 * 3600 - clock.now())
+
+            def hours():
+                return sorted((instant(run["scheduled_time"]) - midnight) / 3600 for run in other.executions())
+            wait_for(lambda: 6 in hours(), "the run of 06:00")
+            return hours()
 
     def test_no_slot_of_before_is_owed(self):
-        self.assertEqual(self.runs_after(), [])
+        self.assertEqual(self.runs_after(), [6])
 
     def test_slots_of_before_are_caught_up(self):
-        self.assertGreater(len(self.runs_after("--restore-catch-up")), 3)
+        self.assertEqual(self.runs_after("--restore-catch-up"), [1, 2, 3, 4, 5, 6])
 
     def test_a_cluster_that_lives_goes_on(self):
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             write(cluster.leader(), name="kept", **QUIET)
             self.snapshot(cluster.leader())
             first, *others = cluster.nodes
@@ -285,7 +292,7 @@ class Restoring(TestCase):
 
 class Founding(TestCase):
     def test_bootstrap_on_the_command_line(self):
-        with Cluster(size=1) as cluster:
+        with QuickCluster(size=1) as cluster:
             lone = Member(2, peers=cluster.nodes)  # like chronos-2.yaml of the documentation, which asks the other nodes
             self.addCleanup(lone.close)
             cluster.nodes[0].stop()
@@ -298,7 +305,7 @@ class Founding(TestCase):
 
     def test_on_the_empty_disk_of_a_member(self):
         """The machine of the first node is installed again with the same file: it must not create a second cluster."""
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             first, *others = cluster.nodes
             write(first, name="kept", **QUIET)
             first.kill9()

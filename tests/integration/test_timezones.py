@@ -6,6 +6,7 @@ import struct
 import unittest
 from datetime import datetime, timedelta, timezone
 
+from clock import Clock
 from harness import Node, TestCase, wait_for
 
 
@@ -18,7 +19,8 @@ def zone_file(hours):
 
 class TimezonesTest(TestCase):
     def setUp(self):
-        self.node = Node()
+        self.clock = self.enterContext(Clock())
+        self.node = Node(clock=self.clock)
         self.addCleanup(self.node.close)
         self.zones = self.node.work / "zones"
         (self.zones / "Test").mkdir(parents=True)
@@ -36,9 +38,9 @@ class TimezonesTest(TestCase):
     def next_hour(self, job):
         return datetime.fromisoformat(self.node.get(f"/api/v1/jobs/{job}").json["next_run"].replace("Z", "+00:00")).hour
 
-    def expect_hour(self, hours_ahead, deadline_s=None):
+    def expect_hour(self, hours_ahead):
         hour = (self.hour - hours_ahead) % 24
-        wait_for(lambda: self.next_hour("daily") == hour, "the next run by the new rules", deadline_s)
+        wait_for(lambda: self.next_hour("daily") == hour, "the next run by the new rules")
 
     def test_new_rules(self):
         self.install(zone_file(1))
@@ -54,7 +56,8 @@ class TimezonesTest(TestCase):
         wait_for(lambda: "its old rules stay in use" in self.node.log(), "the log to name the damaged file")
         self.expect_hour(2)
         self.install(zone_file(3))
-        self.expect_hour(3, 90)  # once a minute, without a signal
+        self.clock.step(60)  # the node reads the files once a minute, without a signal
+        self.expect_hour(3)
         self.assertEqual(self.node.stop(), 0)
 
     def test_an_old_name_without_a_file(self):

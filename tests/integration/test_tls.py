@@ -9,6 +9,7 @@ import unittest
 from collections import namedtuple
 from pathlib import Path
 
+from clock import Clock
 from harness import TestCase, wait_for
 from members import QUIET, Member, write
 
@@ -173,8 +174,8 @@ class Files(TestCase):
         for number in (1, 2):
             self.authority.sign(f"chronos-{number}", number)
 
-    def node(self, **files):
-        node = Member(1, bootstrap=True)
+    def node(self, clock=None, **files):
+        node = Member(1, bootstrap=True, clock=clock)
         self.addCleanup(node.close)
         files = {"cert_file": f"{self.folder}/chronos-1.crt", "key_file": f"{self.folder}/chronos-1.key",
                  "ca_file": self.authority.certificate, **files}
@@ -189,14 +190,17 @@ class Files(TestCase):
                                  preexec_fn=preexec)
 
     def test_its_own_certificate_expires(self):
-        folder, end = Path(self.folder), time.gmtime(time.time() + 6)
+        folder, end = Path(self.folder), time.gmtime(time.time() + 1200)
         (folder / "index").touch()
         (folder / "ca.cnf").write_text(f"[ca]\ndefault_ca=own\n[own]\ndatabase={folder}/index\nnew_certs_dir={folder}\npolicy=any\n"
                                        f"serial={folder}/serial\ndefault_md=sha256\n[any]\ncommonName=supplied\n")
         self.authority.run("ca", "-batch", "-config", folder / "ca.cnf", "-rand_serial", "-cert", self.authority.certificate,
                            "-keyfile", self.authority.key, "-in", folder / "chronos-1.csr", "-extfile", folder / "chronos-1.ext",
                            "-enddate", time.strftime("%y%m%d%H%M%SZ", end), "-notext", "-out", folder / "chronos-1.crt")
-        node = self.node().start()
+        clock = self.enterContext(Clock())
+        node = self.node(clock).start()
+        self.assertNotIn("certificate for node links has expired", node.log())
+        clock.step(1200)  # less than the hour between two regular checks
         wait_for(lambda: "certificate for node links has expired" in node.log(), "the line in the log")
         self.assertIn("certificate for node links expired at", node.status()["warnings"][0])
         self.authority.sign("chronos-1", 9)

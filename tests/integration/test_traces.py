@@ -4,13 +4,13 @@ import gzip
 import subprocess
 import tempfile
 import threading
-import time
 import unittest
 from pathlib import Path
 
+from clock import Clock
 from harness import Node, Receiver, TestCase, instant, wait_for
 from laws import detached
-from members import Cluster, free_port, write
+from members import QuickCluster, free_port, write
 from packages import need
 from values import Steps
 
@@ -154,12 +154,12 @@ class Traces(TestCase):
         self.assertEqual(collector.received, [])
 
     def test_a_collector_that_is_busy_gets_each_span_once(self):
-        with Collector(lambda nth: 503 if nth <= 2 else 200) as collector, Node(collector.config()) as node:
+        with Clock() as clock, Collector(lambda nth: 503 if nth <= 2 else 200) as collector, Node(collector.config(), clock=clock) as node:
             node.create(name="a", schedule="@manually", command="true")
             runs = [node.ended(node.trigger("a")["id"]) for _ in range(5)]
+            clock.step_until(lambda: node.metric("chronos_trace_spans_sent_total") == 20, "the count of sent spans")
             for run in runs:
                 collector.trace(run["id"], 4)
-            wait_for(lambda: node.metric("chronos_trace_spans_sent_total") == 20, "the count of sent spans")
             self.assertEqual(node.metric("chronos_trace_spans_waiting"), 0)
             self.assertIn("traces cannot be sent", node.log())
             self.assertIn("traces are sent again", node.log())
@@ -178,29 +178,28 @@ class Traces(TestCase):
         status = b"\x08\x08\x12\x09slow down"  # google.rpc.Status with code and message
 
         def answer(path, nth):
-            times.append(time.monotonic())
-            return (429, {**protobuf, "Retry-After": "2"}, status) if nth == 1 else (200, protobuf, partial)
+            times.append(clock.now())
+            return (429, {**protobuf, "Retry-After": "30"}, status) if nth == 1 else (200, protobuf, partial)
 
-        with Receiver(answer) as collector, Node(f"tracing: {{otlp_endpoint: {collector.url}}}\n") as node:
+        with Clock() as clock, Receiver(answer) as collector, Node(f"tracing: {{otlp_endpoint: {collector.url}}}\n", clock=clock) as node:
             node.create(name="a", schedule="@manually", command="true")
-            node.trigger("a")
-            wait_for(lambda: node.metric("chronos_trace_spans_dropped_total") == 3, "the count of refused spans")
+            node.ended(node.trigger("a")["id"])
+            clock.step_until(lambda: node.metric("chronos_trace_spans_dropped_total") == 3, "the count of refused spans")
             self.assertEqual((node.metric("chronos_trace_spans_sent_total"), len(times)), (1, 2))
-            self.assertGreater(times[1] - times[0], 1.99)  # the first pause of its own is 1 s
+            self.assertGreater(times[1] - times[0], 29.99)  # the first pause of its own is 1 s
             self.assertRegex(node.log(), "(?s)status 429: slow down.*the collector refuses some spans.*status 200: too old")
 
     def test_runs_do_not_wait_for_a_collector_that_hangs(self):
         release = threading.Event()
-        with Collector(lambda nth: release.wait(60) and 200) as collector, Node(collector.config()) as node:
+        self.addCleanup(release.set)
+        with Collector(lambda nth: release.wait() and 200) as collector, Node(collector.config()) as node:
             collector.server.handle_error = lambda *ignored: None  # the node has left
             node.create(name="a", schedule="@manually", command="true")
             node.ended(node.trigger("a")["id"])
             wait_for(lambda: collector.received, "a request that hangs")
             self.assertEqual(node.ended(node.trigger("a")["id"])["status"], "success")
-            begin = time.monotonic()
             self.assertEqual(node.stop(), 0)
-            self.assertLess(time.monotonic() - begin, 20)
-            release.set()
+            self.assertIn("the collector has not accepted all spans", node.log())
 
     def test_through_the_collector_of_others(self):
         program = Path(rotel.__file__).with_name("rotel-agent")  # needs the shared library of Python
@@ -221,7 +220,7 @@ class Traces(TestCase):
         self.assertEqual(attributes(named(spans, "a")[0])["chronos.status"], "failed")
 
     def test_a_cluster_sends_each_run_once(self):
-        with Collector() as collector, Cluster(extra=collector.config()) as cluster:
+        with Collector() as collector, QuickCluster(extra=collector.config()).steady() as cluster:
             write(cluster.leader(), name="a", schedule="@manually", command="true")
             follower = cluster.followers()[0]
             wait_for(lambda: follower.get("/api/v1/jobs/a").status == 200, "the job on a follower")

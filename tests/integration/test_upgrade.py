@@ -25,6 +25,7 @@ PLUGINS = ("storage_lmdb", "executor_shell", "executor_http", "executor_smtp")  
 TABLE_META, TABLE_AUDIT = 10, 21
 # A new node sends this with each recovery under an old key, and an old node does not. It closes the alert about events beyond 100.
 END_OF_OVERFLOW = ("resolve", "more")
+WRITE_PAUSE_S = 0.05  # without a pause, the speed of the machine decides how many jobs the test must read back
 MEND = "run the test in a clone with its history: git fetch --unshallow"
 
 
@@ -70,7 +71,7 @@ class Writer:
 
     def run(self):
         try:
-            while not self.is_over.is_set():
+            while not self.is_over.wait(WRITE_PAUSE_S):
                 name = f"job-{len(self.names)}"
                 wait_for(lambda: self.is_written(name), f"{name} to be written")
                 self.names.append(name)

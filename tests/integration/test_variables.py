@@ -6,7 +6,7 @@ from pathlib import Path
 
 from ctl import DIFFERENT, NOT_FOUND, REFUSED, USAGE, CtlCase
 from harness import Node, TestCase, wait_for
-from members import Cluster
+from members import QuickCluster
 
 KEYS = ["0123456789abcdef" * 4, "fedcba9876543210" * 4]
 
@@ -53,7 +53,7 @@ class Variables(TestCase):
             self.assertIn('there is no variable "NOWHERE"', node.get(path).json["error"])
 
     def test_secrets_need_the_key(self):
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             for node in cluster.nodes:
                 self.level_2(node)
             first, second, third = cluster.nodes

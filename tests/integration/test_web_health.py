@@ -4,7 +4,7 @@ import re
 import unittest
 
 from harness import Node, Receiver, wait_for
-from members import Cluster
+from members import QuickCluster
 from web_page import PageCase
 
 
@@ -123,7 +123,7 @@ class Health(PageCase):
             page.sees("transform failed: exit code 3")
 
     def test_a_node_that_fails(self):
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             node, bad = cluster.leader(), cluster.followers()[0].name
             node.create(name="fleet", schedule="@manually", placement="all", command=f"[ $CHRONOS_NODE_ID != {bad} ]")
             wait_for(lambda: all(one["reachable"] for one in node.get("/api/v1/cluster/nodes").json["nodes"]), "all nodes")

@@ -126,7 +126,7 @@ class WebhookTest(TestCase):
             for name, config, message in (("by-job", {}, "timed out after 500ms (timeout of the job)"),
                                           ("too-long", {"timeout": "1m"}, "timed out after 500ms (timeout of the job)"),
                                           ("by-config", {"timeout": "200ms"}, "no complete answer within 200ms (config.timeout)")):
-                node.create(name=name, schedule="@manually", timeout="500ms", webhook={"url": url, **config})
+                node.create(name=name, schedule="@manually", timeout="1h" if name == "by-config" else "500ms", webhook={"url": url, **config})
                 run = node.ended(node.trigger(name)["id"])
                 self.assertEqual((run["status"], run["status_code"]), ("timeout", None), run)
                 self.assertIn(message, run["error"])
