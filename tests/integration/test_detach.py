@@ -204,7 +204,9 @@ class OneNode(DetachCase):
     def test_a_cancelled_attempt_ends_only_with_its_work(self):
         """Another executor's attempt is abandoned 5 s after the grace period; the timeout of `later` comes after that."""
         node = self.start("in_process")
-        work = Work(self, node, "stubborn", "stubborn", timeout="1s")
+        work = Work(self, node, "stubborn", "stubborn", timeout="1m")
+        work.called("committed")
+        self.clock.step(60)
         self.assertEqual(work.called("cancel")["reason"], CANCEL_TIMEOUT)
         later = Work(self, node, "later", timeout="1m")
         later.called("committed")

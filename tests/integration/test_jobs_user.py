@@ -11,6 +11,7 @@ import unittest
 from contextlib import suppress
 from pathlib import Path
 
+from clock import Clock
 from harness import BUILD, Node, wait_for
 from members import Cluster, Member
 from test_runs import alive
@@ -55,7 +56,7 @@ class ServiceCase(Case):
         enter = f"echo $$ > {cgroup}/cgroup.procs && " if cgroup else ""
         node.arguments = ["-c", enter + 'exec "$@"', "sh", "setpriv", "--reuid", NODE.pw_name, "--regid", str(NODE.pw_gid), "--clear-groups",
                           "--inh-caps", capabilities, "--ambient-caps", capabilities, "--bounding-set", capabilities, "--no-new-privs",
-                          str(LAUNCHER), "--jobs-user", jobs_user, "--", str(BUILD / "bin" / "chronos")]
+                          str(LAUNCHER), "--jobs-user", jobs_user, "--", str((node.clock.programs if node.clock else BUILD) / "bin" / "chronos")]
         node.data_dir.mkdir(mode=0o750)
         for path in (node.work, node.data_dir):
             os.chown(path, NODE.pw_uid, NODE.pw_gid)
@@ -151,8 +152,11 @@ class OwnUserTest(ServiceCase):
         self.node.post(f"/api/v1/executions/{run['id']}/cancel")
         self.assertEqual(self.node.ended(run["id"])["status"], "cancelled")
         self.expect(pids, living=False)
-        run, pids = self.begin(self.node, "slow", "trap '' TERM; (sleep 1000) & echo $! >> $IDS; wait; wait", 1, timeout="1s")
-        self.assertEqual(self.node.ended(run["id"])["status"], "timeout")
+        clock = self.enterContext(Clock())
+        node = self.service(node=Node(CONFIG, clock=clock)).start()
+        run, pids = self.begin(node, "slow", "trap '' TERM; (sleep 1000) & echo $! >> $IDS; wait; wait", 1, timeout="1m")
+        clock.step(60)
+        self.assertEqual(node.ended(run["id"])["status"], "timeout")
         self.expect(pids, living=False)
 
     def test_kill_9_of_the_node(self):

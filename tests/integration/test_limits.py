@@ -14,6 +14,7 @@ from test_shell_cgroups import home_of
 INSIDE = "CHRONOS_TEST_IN_MACHINE"
 # Two processes with 40 MiB each.
 TWO_OF_40_MIB = "hold='x = bytearray(40 << 20); input()'; sleep 1000 | python3 -c \"$hold\" & sleep 1000 | python3 -c \"$hold\"; wait"
+NINE_AT_ONCE = "trap 'kill $all' EXIT; for i in 1 2 3 4 5 6 7 8 9; do sleep 1000 & all=\"$all $!\"; done"
 
 
 @unittest.skipUnless(INSIDE in os.environ, "part of the machine's test")
@@ -41,7 +42,7 @@ class LimitsTest(ServiceCase):
             "limits.memory: 64MiB": self.run_of("memory", TWO_OF_40_MIB, memory="64MiB"),
             # Each process is short, but they would continue without end.
             "limits.cpu: 1 s": self.run_of("cpu", "while :; do sh -c 'i=0; while [ $i -lt 9999 ]; do i=$((i + 1)); done'; done", cpu="1s"),
-            "limits.processes: 5": self.run_of("processes", "for i in 1 2 3 4 5 6 7 8 9; do sleep 3 & done", processes=5),
+            "limits.processes: 5": self.run_of("processes", NINE_AT_ONCE, processes=5),
         }
         for text, run in runs.items():
             with self.subTest(text=text):
