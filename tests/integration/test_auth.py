@@ -11,7 +11,7 @@ import subprocess
 import unittest
 
 from harness import BUILD, DEADLINE_S, Node, Receiver, TestCase, wait_for
-from test_cluster import Member
+from members import Member
 
 CTL = BUILD / "bin" / "chronosctl"
 CHRONOS = BUILD / "bin" / "chronos"
