@@ -194,9 +194,9 @@ static void add_notes(const struct conversion *all)
                        "server gets none of the job's headers, and one from https to http is not followed");
 }
 
-void migrate_dkron(struct migration *migration, const struct migrate_text *text, const char *timezone)
+void migrate_dkron(struct migration *migration, const struct migrate_text *text, const char *zone)
 {
-    struct conversion all = {.migration = migration, .timezone = timezone, .now_ms = clock_wall_ms()};
+    struct conversion all = {.migration = migration, .timezone = zone, .now_ms = clock_wall_ms()};
     struct error err;
     cJSON *json = NULL, *list = NULL;
     if (!migration_spend(migration, MIGRATE_READ_VALUES, json_size_of_text(text->text.data, text->text.size).values))

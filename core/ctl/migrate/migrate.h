@@ -26,8 +26,8 @@ void migrate_crontab(struct migration *migration, struct migrate_text *text, con
 
 /* Jobs of dkron, as its /v1/jobs returns them. */
 
-/* `timezone`: for jobs without one, which follow the clock of dkron's machine. */
-void migrate_dkron(struct migration *migration, const struct migrate_text *text, const char *timezone);
+/* `zone`: for jobs without one, which follow the clock of dkron's machine. */
+void migrate_dkron(struct migration *migration, const struct migrate_text *text, const char *zone);
 
 /* --- kubernetes.c --- */
 
