@@ -11,6 +11,7 @@
 #include "../world.h"
 #include "api/monitoring/monitoring_internal.h"
 #include "api/request/context.h"
+#include "stepped.h"
 
 #define EVENTS "/api/v1/events"
 #define DATA(topic) "data: {\"topic\":\"" topic "\""
@@ -113,7 +114,9 @@ static void await(uint32_t slot, const char *word, uint32_t count)
     for (int turns = 0; count_of(heard(slot), word) < count; turns++) {
         if (turns == 200)
             fail_msg("not %u times \"%s\" in: %s", count, word, heard(slot));
-        (void)uv_run(&world.loop, UV_RUN_ONCE);
+        const int next_timer_ms = uv_backend_timeout(&world.loop);
+        stepped_loop_step(&world.loop, next_timer_ms > 0 ? next_timer_ms : 0);
+        (void)uv_run(&world.loop, UV_RUN_NOWAIT);
     }
     assert_int_equal(count_of(heard(slot), word), count);
 }
