@@ -152,7 +152,7 @@ fi
 "${manager}_install" $(listed "$column")
 has_web_modules || install_web_from_npm
 if [ "$what" = test ]; then
-    for tools in openapi identity web; do
+    for tools in openapi identity web lib; do
         sh "$here/../tests/$tools/install.sh" >/dev/null
     done
 fi

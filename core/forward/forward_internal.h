@@ -11,7 +11,7 @@ struct output_wait {
     uint64_t node, deadline_ns;
     uint32_t generation;
     struct output_range range;
-    bool is_passed; /* a request of a client, and not for output */
+    bool is_passed;               /* a request of a client, and not for output */
     char name[NODE_NAME_MAX + 1]; /* name of the other node */
 };
 

@@ -92,8 +92,7 @@ static bool put_entry(struct copied_job *job, const struct copy_row *copy)
     if ((at == job->count || items[at].host != copy->host) &&
         (items = open_place(items, sizeof *items, at, &job->count, &job->capacity)) == NULL)
         return false;
-    items[at] =
-        (struct copy_entry){copy->host, (enum copy_stage)copy->stage, copy->epoch, (uint64_t)copy->held.stamp};
+    items[at] = (struct copy_entry){copy->host, (enum copy_stage)copy->stage, copy->epoch, (uint64_t)copy->held.stamp};
     job->items = items;
     job->counted_in = 0;
     return true;

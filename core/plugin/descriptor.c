@@ -145,9 +145,9 @@ static enum status copy_storage_ops(struct chronos_storage_ops *out, const void 
     MANDATORY(limits)
     MANDATORY(table)
     MANDATORY(begin)
-    MANDATORY(commit) MANDATORY(abort) MANDATORY(get) MANDATORY(put) MANDATORY(del) MANDATORY(cursor_open)
-        MANDATORY(cursor_close) MANDATORY(cursor_move) MANDATORY(stat) MANDATORY(sync)
-            MANDATORY(close) return STATUS_OK;
+    MANDATORY(commit)
+    MANDATORY(abort) MANDATORY(get) MANDATORY(put) MANDATORY(del) MANDATORY(cursor_open) MANDATORY(cursor_close)
+        MANDATORY(cursor_move) MANDATORY(stat) MANDATORY(sync) MANDATORY(close) return STATUS_OK;
 }
 
 static enum status copy_executor_ops(struct chronos_executor_ops *out, const void *ops, struct error *err)

@@ -375,8 +375,8 @@ struct scheduler {
     struct holds holds;
     struct fleet *fleet; /* hosts_internal.h */
     /* calls.c */
-    struct map calls;       /* by serial */
-    struct heap call_turns; /* those whose next call only waits for its time */
+    struct map calls;                 /* by serial */
+    struct heap call_turns;           /* those whose next call only waits for its time */
     struct deadline_watch *deadlines; /* deadlines.c; NULL: there were none yet */
     /* Retention. */
     bool sweeping, sweep_in_flight;

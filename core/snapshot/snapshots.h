@@ -50,7 +50,7 @@ enum { SNAPSHOT_WAITERS_MAX = 64 };
  * SNAPSHOT_WAITERS_MAX requests wait already. */
 must_use enum status snapshots_want(struct snapshots *snapshots, struct waiter waiter, uint64_t deadline_ns,
                                     struct error *err);
-bool snapshots_is_idle(const struct snapshots *snapshots); /* the node may start one by itself */
+bool snapshots_is_idle(const struct snapshots *snapshots);  /* the node may start one by itself */
 bool snapshots_has_room(const struct snapshots *snapshots); /* the disk is not low, or the next one should fit */
 /* True if enough has changed since the last snapshot; checks that every ten seconds, when called from `look`. On a low
  * disk, true only if the log then frees more than the snapshot takes. */

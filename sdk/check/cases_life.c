@@ -167,8 +167,8 @@ static void check_leaks(struct kit *kit)
     struct surroundings before;
     struct surroundings after;
 
-    /* The first life may allocate permanent data, such as a library's tables. And glibc keeps up to seven freed blocks of
-     * each size for the thread, which its statistics count as used. */
+    /* The first life may allocate permanent data, such as a library's tables. And glibc keeps up to seven freed blocks
+     * of each size for the thread, which its statistics count as used. */
     for (int i = 0; i < ROUNDS; i++) {
         live_with(kit, &kit->host.table, "leaks");
     }

@@ -21,5 +21,5 @@ stepped_program(chronos-agent lib/chronos chronos_agent agent/main.c)
 stepped_program(chronos-plugin-host lib/chronos chronos_isolation isolation/host_main.c isolation/host_calls.c isolation/host_link.c)
 # Copies, because the loader of plugins follows no symbolic link.
 file(MAKE_DIRECTORY ${stepped}/lib/chronos)
-add_custom_target(stepped ALL COMMAND cp -au ${CHRONOS_PLUGIN_OUTPUT_DIRECTORY} ${stepped}/lib/chronos/ COMMENT "")
+add_custom_target(stepped ALL COMMAND cp -au ${CHRONOS_PLUGIN_OUTPUT_DIRECTORY} ${stepped}/lib/chronos/ COMMENT "Copying the plugins for the stepped programs")
 add_dependencies(stepped chronos-stepped chronosctl-stepped chronos-agent-stepped chronos-plugin-host-stepped ${CHRONOS_PLUGINS})

@@ -1,12 +1,13 @@
 # Tests of the real daemon from a client's view; the environment selects the storage backend.
 
-# chronos_integration_test(<name> [ONCE] [RELEASE] [BUILDS] [LONG] [TIMEOUT s]). ONCE: the test does not depend on the storage backend.
-# RELEASE: it is not for sanitized builds. BUILDS: it compiles on all processors, and "quick" omits it. LONG: it works with large amounts of
-# data, and only "long" runs it. Tests that may take longest start first.
+# chronos_integration_test(<name> [ONCE] [RELEASE] [SANITIZED] [BUILDS] [LONG] [TIMEOUT s]). ONCE: the test does not depend on the storage
+# backend. RELEASE: it is not for sanitized builds. BUILDS: it compiles on all processors. LONG: only "long" runs it. Tests that may take
+# longest start first.
 #
-# Each test runs once on each backend: in the whole run, LMDB is for the sanitized build, and the release build omits the label "sanitized".
+# The gate runs a test that depends on the backend on SQLite in the release build, and on LMDB with sanitizers. It runs the others in the
+# release build, or with SANITIZED in the sanitized one.
 function(chronos_integration_test name)
-  cmake_parse_arguments(arg "ONCE;RELEASE;BUILDS;LONG" "TIMEOUT" "" ${ARGN})
+  cmake_parse_arguments(arg "ONCE;RELEASE;SANITIZED;BUILDS;LONG" "TIMEOUT" "" ${ARGN})
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 300)
   endif()
@@ -22,7 +23,7 @@ function(chronos_integration_test name)
     add_test(NAME integration.${name}.${backend}
       COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
     set(labels integration)
-    if(backend STREQUAL lmdb AND NOT arg_RELEASE)
+    if(backend STREQUAL lmdb AND NOT arg_RELEASE AND (arg_SANITIZED OR NOT arg_ONCE))
       list(APPEND labels sanitized)
     endif()
     if(arg_BUILDS)
@@ -47,24 +48,13 @@ file(GLOB files CONFIGURE_DEPENDS test_*.py)
 foreach(file ${files})
   get_filename_component(name ${file} NAME_WE)
   string(REPLACE "test_" "" name ${name})
-  # "# ctest: once timeout=600" in the first lines of a file sets its options. "release": not in sanitized builds; "builds", "long": see above.
+  # "# ctest: once timeout=600" in the first lines of a file sets these options.
   file(STRINGS ${file} options REGEX "^# ctest:" LIMIT_COUNT 1)
-  set(arguments "")
   if(options MATCHES "release" AND CHRONOS_SANITIZE)
     continue()
   endif()
-  if(options MATCHES "release")
-    list(APPEND arguments RELEASE)
-  endif()
-  if(options MATCHES "once")
-    list(APPEND arguments ONCE)
-  endif()
-  if(options MATCHES "builds")
-    list(APPEND arguments BUILDS)
-  endif()
-  if(options MATCHES "long")
-    list(APPEND arguments LONG)
-  endif()
+  string(TOUPPER "${options}" words)
+  string(REGEX MATCHALL "ONCE|RELEASE|SANITIZED|BUILDS|LONG" arguments "${words}")
   if(options MATCHES "timeout=([0-9]+)")
     list(APPEND arguments TIMEOUT ${CMAKE_MATCH_1})
   endif()

@@ -41,7 +41,7 @@ set_target_properties(world_wait PROPERTIES OUTPUT_NAME sleep RUNTIME_OUTPUT_DIR
 file(MAKE_DIRECTORY ${world}/commands)
 file(CREATE_LINK sleep ${world}/commands/flock SYMBOLIC)
 
-add_custom_target(world ALL COMMENT ""
+add_custom_target(world ALL COMMENT "Copying the plugins of the world"
   COMMAND cp -au $<TARGET_FILE:storage_lmdb> $<TARGET_FILE:storage_sqlite> $<TARGET_FILE:executor_http> $<TARGET_FILE:executor_smtp> ${plugins})
 add_dependencies(world chronos-world world_shell world_wait storage_lmdb storage_sqlite executor_http executor_smtp chronos-openapi
   chronosctl-stepped)

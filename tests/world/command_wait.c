@@ -2,6 +2,7 @@
 #include "command_wait.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,7 +16,7 @@ static void wait_ms(int64_t ms)
 {
     char done;
     if (write(COMMAND_WAIT_FD, &ms, sizeof ms) != sizeof ms || read(COMMAND_WAIT_FD, &done, 1) != 1)
-        exit(1); /* the world has ended */
+        (void)kill(0, SIGKILL); /* the world has ended, and the command ends with it */
 }
 
 int main(int argc, char **argv)

@@ -61,6 +61,9 @@ class Timeline:
         return bool(servers)
 
 
+# Only one thread runs at a time, and a handover to another processor is slow.
+processors = sorted(os.sched_getaffinity(0))
+os.sched_setaffinity(0, {processors[os.getpid() % len(processors)]})
 timeline = Timeline()
 harness.timeline = timeline  # type: ignore[assignment]
 

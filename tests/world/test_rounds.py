@@ -5,7 +5,7 @@ import unittest
 from world import StageCase
 
 from harness import ROOT, instant, rfc3339, wait_for
-from laws.clock import DAY_S, HOUR_S, MINUTE_S, MONDAY, TUESDAY, WEDNESDAY, at
+from laws.clock import DAY_S, MINUTE_S, MONDAY, TUESDAY, WEDNESDAY, at
 from laws.health import series
 from laws.stage import MISFIRE_S, await_feature_level
 

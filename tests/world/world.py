@@ -84,19 +84,23 @@ class Program:
 
 class Node(harness.Node):
     """stop() leaves its agents running. kill9() ends the process, and so the agents and their supervisors too."""
-    name = "node-1"
+    name, host = "node-1", f"{members.NETWORK}.1"
 
     def __init__(self, config=None, environment=None, now=START):
         super().__init__(config, environment=environment, program=simulation.PROGRAM, clock=Clock(now))
         self.world, self.worlds, self.relay = None, 0, None
 
-    def spawn(self):
-        self.log_from = self.log_path.stat().st_size if self.log_path.exists() else 0
+    def run(self, *words):
+        """Starts a program in the node's process."""
         if not self.world:
             self.worlds += 1
             self.world = simulation.Process(self.worlds, self.clock.now_ns, self.clock.wall_ns, self.full_environment(), self.log_path)
             self.clock.process = self.world
-        self.process = Program(self.world, "node", *self.command()[1:])
+        return Program(self.world, *words)
+
+    def spawn(self):
+        self.log_from = self.log_path.stat().st_size if self.log_path.exists() else 0
+        self.process = self.run("node", *self.command()[1:])
         return self
 
     def start(self):
@@ -120,6 +124,7 @@ class Node(harness.Node):
     def close(self):
         if self.world:
             self.kill9()
+        if self.work.exists():
             self.clock.for_programs.close()
         if self.relay:
             self.relay.shutdown()
@@ -156,8 +161,7 @@ class Node(harness.Node):
 
 def listens():
     """For the configuration of a node with agents. They find it again after a restart."""
-    host = f"{members.NETWORK}.1"
-    return f'agents: {{address: "{host}:{members.free_port(host)}"}}\n'
+    return f'agents: {{address: "{Node.host}:{members.free_port(Node.host)}"}}\n'
 
 
 class Agent:
@@ -171,7 +175,7 @@ class Agent:
         (self.data_dir / "agent.yaml").write_text(f"users: [{agents.USER}]\ninventory: false\n")
 
     def program(self, *words):
-        return Program(self.node.world, "agent", *words, "--data-dir", self.data_dir)
+        return self.node.run("agent", *words, "--data-dir", self.data_dir)
 
     def call(self, *words):
         """`chronos agent WORDS` must succeed. It prints into the log of the node."""
@@ -192,13 +196,17 @@ class Agent:
             return json.loads(stream.readall())
 
     def start(self):
-        self.spawn()
+        return self.spawn().await_link()
+
+    def await_link(self):
         wait_for(lambda: self.status()["state"] == "connected", f"{self.name} to connect")
         return self
 
     def stop(self):
         self.process.terminate()
         return self.process.wait()
+
+    kill9 = stop  # a thread cannot be killed; the keeper saves nothing when it stops
 
     def __enter__(self):
         return self.start()

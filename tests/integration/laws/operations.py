@@ -10,7 +10,6 @@ from harness import ENDED, instant, rfc3339, wait_for
 
 from laws.alerts import NOTIFIERS
 from laws.clock import HOUR_S, MINUTE_S
-from laws.detached import Companion
 from laws.features import FEATURES, draw_fields
 from laws.files import attempt, export
 from laws.hosts import CHANGING_HOST
@@ -353,12 +352,7 @@ def pass_until(world, time):
 
 @operation(1, 1.5, one_of(is_crash=(False, True)))
 def failover(world, is_crash):
-    if is_crash:
-        world.cluster.leader().kill9()
-        world.cluster.settle()
-    else:
-        world.api("POST", "/cluster/transfer-leadership")
-    world.start_all()
+    world.fail_over(is_crash)
 
 
 @operation(1, 1, a_job(exists=[True, True, False]))
@@ -393,4 +387,4 @@ def restore(world):
         raise NothingToDo  # the run stays lost, but its late report counts for the job's health
     world.finish_companion()  # a restore ends all attempts
     world.restore(world.snapshot())
-    world.companion = Companion(world)
+    world.begin_companion()

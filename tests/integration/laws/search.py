@@ -6,9 +6,9 @@ import time
 import traceback
 from dataclasses import dataclass
 
-from harness import DEADLINE_S, wait_for
+from harness import wait_for
 
-from laws import host_operations  # pylint: disable=unused-import
+from laws import host_operations  # noqa: F401 (it registers operations)
 from laws.alerts import NOTIFIERS, check_alerts
 from laws.detached import check_detached
 from laws.explain import check_explain
@@ -22,7 +22,7 @@ from laws.pictures import check_rename
 from laws.pipeline_operations import draw_pipeline, region
 from laws.pipelines import check_pipeline
 from laws.records import check_records
-from laws.world import Violation, World
+from laws.world import Violation
 
 # In the order of checking: the last two send changes.
 LAWS = {10: check_detached, 9: check_pipeline, 5: check_rename, 4: check_joins, 8: check_fields, 1: check_health, 3: check_explain, 2: check_alerts,
@@ -82,9 +82,9 @@ def check(world, law):
         raise Violation(law, "\n".join(problems))
 
 
-def play(steps, laws, patience_s=DEADLINE_S):
+def play(new_world, steps, laws, patience_s=None):
     """Applies the steps to a new cluster. Returns a Failure or None."""
-    world = World()
+    world = new_world()
     try:
         world.start().patience_s = patience_s
         for count, step in enumerate(steps, 1):
@@ -133,7 +133,7 @@ def guesses(best):
             yield [part if at == index else one for at, one in enumerate(best().steps)]
 
 
-def shrink(failure, laws, budget_s):
+def shrink(new_world, failure, laws, budget_s):
     """The shortest sequence found in this time that breaks the same law."""
     end, best, tried = time.monotonic() + budget_s, failure, [failure.steps]
     laws = laws & {failure.law} or laws
@@ -142,9 +142,9 @@ def shrink(failure, laws, budget_s):
         for steps in guesses(lambda: best):
             if steps not in tried and time.monotonic() < end:
                 tried.append(steps)
-                if (found := play(steps, laws, SHRINKING_PATIENCE_S)) and found.law == failure.law:
+                if (found := play(new_world, steps, laws, SHRINKING_PATIENCE_S)) and found.law == failure.law:
                     best = found
         if len(tried) == count:
             break
-    confirmed = best is not failure and play(best.steps, laws)
+    confirmed = best is not failure and play(new_world, best.steps, laws)
     return confirmed if confirmed and confirmed.law == failure.law else failure

@@ -45,7 +45,7 @@ class Stage:
         for node in self.cluster.nodes:
             node.environment.update(self.environment)
             self.cleanup.callback(node.close)
-        self.patience_s = DEADLINE_S
+        self.patience_s = None  # for wait_for
 
     def make_cluster(self, size, config, now):
         cluster = Cluster(size, config, self.cleanup.enter_context(Clock(now)))
@@ -170,6 +170,14 @@ class Stage:
             if node not in self.cluster.running():
                 node.begin()
         self.cluster.settle()
+
+    def fail_over(self, is_crash):
+        if is_crash:
+            self.cluster.leader().kill9()
+            self.cluster.settle()
+        else:
+            self.api("POST", "/cluster/transfer-leadership")
+        self.start_all()
 
     def snapshot(self):
         return shutil.copy(self.api("POST", "/cluster/snapshots", node=self.cluster.leader())["file"], self.folder / f"{uuid.uuid4()}.snapshot")

@@ -113,10 +113,16 @@ class World(Stage):
         self.companion = None
         self.memory = {}  # for laws that compare with an earlier step
         self.inbox.refuses = lambda notice: notice.notifier in self.down
-        self.spare = Node(LISTENS + "executors:\n" + self.more_executors(), environment=dict(self.environment), clock=self.clock)  # an empty cluster for imports
+        self.spare = self.new_spare()  # an empty cluster for imports
         self.cleanup.callback(self.spare.close)
         for node in self.cluster.nodes:
             node.config += f'agents: {{address: "{node.host}:{free_port(node.host)}"}}\n'
+
+    def new_spare(self):
+        return Node(LISTENS + "executors:\n" + self.more_executors(), environment=dict(self.environment), clock=self.clock)
+
+    def new_agent(self, name, node):
+        return Agent(name, clock=node.clock)
 
     def more_executors(self):
         return detached.config(self.folder)
@@ -129,11 +135,14 @@ class World(Stage):
             self.api("PUT", f"/calendars/{calendar.pop('name')}", calendar)
         wait_for(lambda: self.get("/host-key")["digest"] and len(self.get("/host-key")["addresses"]) == len(self.cluster.nodes), "the nodes to listen")
         for name in HOSTS:
-            self.agents[name] = self.cleanup.enter_context(Agent(name, clock=self.clock).join(token(self.node, **LABELS)))
+            self.agents[name] = self.cleanup.enter_context(self.new_agent(name, self.node).join(token(self.node, **LABELS)))
         wait_for(lambda: self.get("/host-key", self.spare)["digest"], "the spare node to listen")
-        self.cleanup.enter_context(Agent(HOSTS[0]).join(token(self.spare, **LABELS)))  # without a host, it would report the jobs as held
-        self.companion = detached.Companion(self)
+        self.cleanup.enter_context(self.new_agent(HOSTS[0], self.spare).join(token(self.spare, **LABELS)))  # without a host, it would report the jobs as held
+        self.begin_companion()
         return self
+
+    def begin_companion(self):
+        self.companion = detached.Companion(self)
 
     def finish_companion(self):
         if problems := self.companion.finish():

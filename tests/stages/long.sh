@@ -1,0 +1,128 @@
+# shellcheck shell=sh disable=SC2154 # common.sh sets jobs
+# What the gate leaves out, in parts of at most 30 minutes on two cores. Each function part_NAME is a part, and the comment behind it is its
+# line in `long list`.
+
+part_sanitizers() { # the tests that the gate runs without ASan and UBSan, with them
+    build fuzz && suite build-fuzz -j $((3 * jobs)) -LE 'sanitized|fuzz|long'
+}
+
+part_threads() { # the parts with threads, with TSan
+    build tsan && suite build-tsan -j $((2 * jobs)) -LE long
+}
+
+part_release() { # the tests that the gate runs with sanitizers, as the packages are compiled; the heavy integration tests
+    suite build -j $((3 * jobs)) -L 'sanitized|long' -LE faults
+}
+
+part_scale() { # the stated sizes: 10,000 hosts, 100,000 jobs, 64 MiB of output
+    check "copies of 10,000 hosts" full build/tests/test_scheduler_copies
+    check "masks of 64 MiB" env CHRONOS_TEST_OUTPUT_MIB=64 build/tests/test_run_masker
+    check "cost of pauses" full python3 -B tests/integration/test_pauses_of_teams.py Cost
+    check "turns of the loop" full python3 -B tests/integration/test_loop.py
+    check "a host with 10,000 crontab lines" full python3 -B tests/integration/test_cron_fleet.py -k full
+    check "1,000 autonomous jobs in one second" env CHRONOS_TEST_COPIES=1000 python3 -B tests/integration/test_autonomous.py -k many
+}
+
+part_faults() { # partitions, crashes and disasters of real nodes and agents
+    suite build -L faults -L long
+    check "disasters" python3 -B tests/integration/faults/run.py --all --fault disasters --minutes 5
+    for backend in lmdb sqlite; do
+        check "faults of hosts, $backend" python3 -B tests/integration/faults/run_hosts.py --backend $backend --rounds 4
+    done
+}
+
+part_adoption() { # twenty hosts under Debian's cron and under cronie
+    for cron in debian cronie; do
+        begin $cron check "adoption on twenty hosts, $cron" full CHRONOS_TEST_CRON=$cron python3 -B tests/integration/test_adoption.py
+    done
+    end debian
+    end cronie
+}
+
+part_mutants() { # the simulator finds each planted fault
+    check "mutants" tests/sim/mutants.sh
+}
+
+part_year() { # three nodes and two agents run 200 jobs through a year of stepped time
+    check "a year" python3 -B tests/year/run.py
+}
+
+part_packages() { # the Debian packages under systemd: installation, upgrade and removal
+    counted sh packaging/tests/run.sh short
+}
+
+part_peers() { # Docker with a registry, Keycloak and Postfix
+    check "tools for the peers" sh packaging/install-dependencies.sh long || return
+    check "Docker and a registry" python3 -B tests/docker/test_docker.py
+    peers tests/integration/keycloak.py tests/integration/postfix.py
+}
+
+part_kubernetes() { # the executor and `migrate` on a real Kubernetes
+    for file in tests/kubernetes/test_*.py tests/kubernetes/check_migrate.py; do
+        [ "$file" = tests/kubernetes/test_chart.py ] || peers "$file"
+    done
+}
+
+part_chart() { # the Helm chart on a real Kubernetes
+    peers tests/kubernetes/test_chart.py
+}
+
+part_compilers() { # musl, the oldest supported libraries, and dnf
+    counted sh packaging/tests/platforms.sh musl oldest dnf
+}
+
+part_arm64() { # a cross build under qemu, and a cluster of two architectures
+    counted sh packaging/tests/platforms.sh arm64
+}
+
+part_bookworm() { # packages and quick start on a bare Debian 12
+    counted sh packaging/tests/platforms.sh package:bookworm quickstart:bookworm
+}
+
+part_trixie() { # the same on Debian 13
+    counted sh packaging/tests/platforms.sh package:trixie quickstart:trixie
+}
+
+part_bookworm_gate() { # the gate on a bare Debian 12
+    counted sh packaging/tests/platforms.sh tests:bookworm
+}
+
+part_trixie_gate() { # the gate on a bare Debian 13
+    counted sh packaging/tests/platforms.sh tests:trixie
+}
+
+full() {
+    env CHRONOS_TEST_SCALE=full CHRONOS_TEST_DEADLINE=120 "$@"
+}
+
+peers() {
+    for peer; do
+        check "$peer" env CHRONOS_TEST_DEADLINE=240 /usr/bin/python3 -B "$peer"
+    done
+}
+
+list_parts() {
+    sed -n 's/^part_\([a-z0-9_]*\)() { # /\1 /p' tests/stages/long.sh | while read -r part text; do
+        printf '%-14s %s\n' "$part" "$text"
+    done
+}
+
+run_long() {
+    if [ "${1:-}" = list ]; then
+        list_parts
+        exit
+    fi
+    # shellcheck disable=SC2046 # a list of names
+    [ $# -gt 0 ] || set -- $(list_parts | cut -d' ' -f1)
+    for part; do
+        if ! list_parts | cut -d' ' -f1 | grep -qxF -- "$part"; then
+            printf 'tests/run.sh long has no part "%s". The parts:\n%s\n' "$part" "$(list_parts)" >&2
+            exit 2
+        fi
+    done
+    prepare
+    for part; do
+        begin "$part" "part_$part"
+        end "$part"
+    done
+}

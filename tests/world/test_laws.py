@@ -1,0 +1,64 @@
+"""The laws of tests/integration/laws/ with one node and two agents, on simulated time. laws/case.py has the settings."""
+import unittest
+
+from world import Agent, Node, Stage, listens
+
+from laws import world
+from laws.case import Laws
+from laws.operations import NothingToDo
+from laws.stage import MARKERS
+
+
+class World(Stage, world.World):
+    """Real nodes check the laws 6 and 7, which are about chronosctl, and 10, which needs a second node."""
+    own_jobs = MARKERS
+
+    def make_cluster(self, size, config, now):
+        return super().make_cluster(1, config, now)
+
+    def more_executors(self):
+        return ""
+
+    def new_spare(self):
+        return Node(listens(), dict(self.environment))
+
+    def new_agent(self, name, node):
+        return Agent(name, node)
+
+    def begin_companion(self):
+        pass
+
+    def finish_companion(self):
+        pass
+
+    def kill_all(self):
+        """The agents end with the node's process, and start again at once. Their commands would end, too."""
+        if any("host" in run or "hosts" in run for run in self.get("/executions?status=running")["executions"]):
+            raise NothingToDo
+        self.node.kill9()
+        for name in sorted(self.agents.keys() - self.absent):
+            self.agents[name].spawn()
+
+    def start_all(self):
+        super().start_all()
+        self.await_agents()
+
+    def restore(self, snapshot):
+        super().restore(snapshot)
+        self.await_agents()
+
+    def await_agents(self):
+        for name in sorted(self.agents.keys() - self.absent):
+            self.agents[name].await_link()
+
+    def fail_over(self, is_crash):
+        self.kill_all()
+        self.start_all()
+
+
+class LawsTest(Laws, unittest.TestCase):
+    new_world, seeds, laws = World, 9, Laws.laws - {6, 7, 10}
+
+
+if __name__ == "__main__":
+    unittest.main()
