@@ -3,7 +3,8 @@ if(CHRONOS_SANITIZE OR NOT TARGET storage_lmdb OR NOT TARGET storage_sqlite)
   return() # sanitizers replace the same functions of libc
 endif()
 # A library of its own: its functions come before those of libc, also for libraries and plugins.
-add_library(power_disk SHARED threads.c disk.c pages.c names.c cut.c shared.c)
+add_library(power_disk SHARED ../clock/threads.c disk.c pages.c names.c cut.c shared.c)
+target_include_directories(power_disk PUBLIC ../clock)
 target_link_libraries(power_disk PRIVATE chronos_flags)
 target_compile_options(power_disk PRIVATE -U_FORTIFY_SOURCE -fvisibility=default)
 set(has_move 0)

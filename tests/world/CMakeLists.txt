@@ -6,8 +6,8 @@ set(world ${PROJECT_BINARY_DIR}/world)
 set(plugins ${world}/lib/chronos/plugins)
 
 # A library of its own: its functions come before those of libc, also for libraries and plugins.
-add_library(world_threads SHARED ../power/threads.c)
-target_include_directories(world_threads PUBLIC ../power)
+add_library(world_threads SHARED ../clock/threads.c)
+target_include_directories(world_threads PUBLIC ../clock)
 target_link_libraries(world_threads PRIVATE chronos_flags)
 target_compile_options(world_threads PRIVATE -U_FORTIFY_SOURCE -fvisibility=default)
 

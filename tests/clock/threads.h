@@ -2,8 +2,8 @@
  * seed gives the same run. Replaces the functions of libc with which threads wait, and those that tell the time.
  *
  * Time passes only while all threads wait. A process that did not call threads_begin sees no difference. */
-#ifndef CHRONOS_TESTS_POWER_THREADS_H
-#define CHRONOS_TESTS_POWER_THREADS_H
+#ifndef CHRONOS_TESTS_CLOCK_THREADS_H
+#define CHRONOS_TESTS_CLOCK_THREADS_H
 
 #include <poll.h>
 #include <stdbool.h>

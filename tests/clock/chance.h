@@ -1,6 +1,6 @@
 /* Random numbers that follow from a seed (splitmix64). */
-#ifndef CHRONOS_TESTS_POWER_CHANCE_H
-#define CHRONOS_TESTS_POWER_CHANCE_H
+#ifndef CHRONOS_TESTS_CLOCK_CHANCE_H
+#define CHRONOS_TESTS_CLOCK_CHANCE_H
 
 #include <stdint.h>
 
