@@ -17,6 +17,7 @@ struct stepped_offsets {
 };
 
 int64_t stepped_clock_passed_ms(void);
+int64_t stepped_clock_seen_ms(void); /* what that was when the calling thread last read a clock */
 /* The time passes at once. Not with STEPPED_CLOCK. */
 void stepped_clock_step(int64_t ms);
 /* The same, and the timers of the loop that became due fire in its next turn, the earliest first. Loop thread. */

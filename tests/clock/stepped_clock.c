@@ -15,6 +15,7 @@ enum { NS_PER_MS = 1000000, NS_PER_SECOND = 1000000000 };
 static struct stepped_offsets own_offsets, *offsets = &own_offsets;
 static int watch_fd = -1;
 static int64_t watched_set_ms;
+static _Thread_local int64_t seen_ms;
 
 /* The name lacks the prefix CHRONOS_, because the process of a plugin gets no such variables. */
 __attribute__((constructor)) static void map_offsets(void)
@@ -34,7 +35,13 @@ __attribute__((constructor)) static void map_offsets(void)
 
 int64_t stepped_clock_passed_ms(void)
 {
-    return offsets->passed_ms;
+    seen_ms = offsets->passed_ms;
+    return seen_ms;
+}
+
+int64_t stepped_clock_seen_ms(void)
+{
+    return seen_ms;
 }
 
 void stepped_clock_step(int64_t ms)
@@ -51,17 +58,17 @@ static uint64_t machine_ns(clockid_t clock)
 
 int64_t clock_wall_ms(void)
 {
-    return (int64_t)(machine_ns(CLOCK_REALTIME) / NS_PER_MS) + offsets->passed_ms + offsets->set_ms;
+    return (int64_t)(machine_ns(CLOCK_REALTIME) / NS_PER_MS) + stepped_clock_passed_ms() + offsets->set_ms;
 }
 
 uint64_t clock_monotonic_ns(void)
 {
-    return machine_ns(CLOCK_MONOTONIC) + (uint64_t)offsets->passed_ms * NS_PER_MS;
+    return machine_ns(CLOCK_MONOTONIC) + (uint64_t)stepped_clock_passed_ms() * NS_PER_MS;
 }
 
 uint64_t clock_boot_ns(void)
 {
-    return machine_ns(CLOCK_BOOTTIME) + (uint64_t)offsets->passed_ms * NS_PER_MS;
+    return machine_ns(CLOCK_BOOTTIME) + (uint64_t)stepped_clock_passed_ms() * NS_PER_MS;
 }
 
 static int until_next_look_ms(int64_t left_ms)

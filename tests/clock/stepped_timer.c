@@ -35,9 +35,9 @@ static int earliest_first(const void *a, const void *b)
     return (a_ms > b_ms) - (a_ms < b_ms);
 }
 
-static void follow_steps(uv_loop_t *loop)
+static void follow_steps(uv_loop_t *loop, int64_t passed_ms)
 {
-    const uint64_t step_ms = (uint64_t)(stepped_clock_passed_ms() - followed_ms);
+    const uint64_t step_ms = (uint64_t)(passed_ms - followed_ms);
     if (step_ms == 0)
         return;
     followed_ms += (int64_t)step_ms;
@@ -53,7 +53,7 @@ static void follow_steps(uv_loop_t *loop)
 void stepped_loop_step(uv_loop_t *loop, int64_t ms)
 {
     stepped_clock_step(ms);
-    follow_steps(loop);
+    follow_steps(loop, stepped_clock_passed_ms());
 }
 
 uint64_t timer_now_ms(const uv_loop_t *loop)
@@ -63,13 +63,14 @@ uint64_t timer_now_ms(const uv_loop_t *loop)
 
 void timer_start(uv_timer_t *timer, uv_timer_cb fire, uint64_t after_ms, uint64_t repeat_ms)
 {
-    follow_steps(timer->loop); /* an earlier step must not shorten this timer */
+    /* The caller has computed the wait from the time that it saw: only a later step may shorten this timer. */
+    follow_steps(timer->loop, stepped_clock_seen_ms());
     (void)uv_timer_start(timer, fire, after_ms, repeat_ms);
 }
 
 static void on_look(uv_timer_t *look)
 {
-    follow_steps(look->loop);
+    follow_steps(look->loop, stepped_clock_passed_ms());
     stepped_clock_notify_watch();
 }
 

@@ -2,7 +2,6 @@
 # ctest: timeout=180
 import json
 import socket
-import time
 import unittest
 
 from harness import Node, TestCase, wait_for

@@ -6,7 +6,6 @@ import pwd
 import re
 import unittest
 from datetime import datetime
-from pathlib import Path
 
 from cron import Cron
 from ctl import CtlCase, REFUSED, USAGE

@@ -5,13 +5,14 @@ import unittest
 
 from clock import Clock
 from fleet import Fleet
-from harness import ROOT, TestCase, wait_for
+from harness import ROOT, Receiver, TestCase, wait_for
 from members import Cluster, free_port, write
 
 from laws.clock import MINUTE_S, MONDAY, TUESDAY, at
 from laws.stage import SCHEDULER, await_feature_level
 from laws.stage_case import StageCase
 
+CALLS = "/api/v1/jobs/remind/calls"
 WEB = ["web-1", "web-2", "web-3"]
 
 
@@ -153,6 +154,20 @@ class RolloutTest(TestCase):
             fleet.release("slow")
             self.assertEqual(fleet.node.ended(run, 90)["status"], "success")
             self.assertEqual((sorted(fleet.started("slow")), fleet.most_at_once("slow")), (WEB, 1))
+
+
+class CallTest(TestCase):
+    def test_calls_outlive_their_leader(self):
+        with Cluster() as cluster, Receiver() as target:
+            leader, follower = cluster.leader(), cluster.followers()[0]
+            await_feature_level(follower)
+            write(follower, name="remind", schedule="@manually", webhook=target.url, enabled=False)
+            self.assertEqual(follower.post(CALLS, {"calls": [{"group": f"g{i % 3}"} for i in range(30)]}).status, 202)
+            self.assertEqual(follower.post(f"{CALLS}/repeat").json, {"count": 0})
+            self.assertEqual(leader.stop(), 0)
+            wait_for(lambda: follower.post("/api/v1/jobs/remind/enable").status == 200, "a new leader")
+            wait_for(lambda: "call_counts" not in follower.get("/api/v1/jobs/remind").json, "all calls")
+            self.assertEqual(len({headers["Idempotency-Key"] for _, _, headers, _ in target.received}), 30)
 
 
 if __name__ == "__main__":

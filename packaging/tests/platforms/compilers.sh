@@ -47,7 +47,7 @@ oldest() {
     cp /usr/include/cmocka.h /headers
     PATH=/old-tools/bin:$PATH PKG_CONFIG_PATH=/old-modules configure build-oldest -DCMAKE_C_COMPILER=x86_64-conda-linux-gnu-gcc \
         -DCMAKE_LIBRARY_PATH=/usr/lib/x86_64-linux-gnu -DCMAKE_EXE_LINKER_FLAGS=-Wl,--allow-shlib-undefined -DCHRONOS_WEB=ON \
-        -DCHRONOS_ONLY_TESTS='^integration\.(webhook|notifications|https|cluster|chronosctl)\.lmdb'
+        -DCHRONOS_ONLY_TESTS='^integration\.(webhook|notifications|https|cluster|cluster_failing|cluster_changing|chronosctl)\.lmdb'
     ninja -C build-oldest -k 0
     grep -q '^CHRONOS_WEB_MODULES:PATH=/usr/local/' build-oldest/CMakeCache.txt
     ldd build-oldest/bin/chronos | grep -c -E 'lib(uv|curl).* => /old-libraries/' | grep -x 2

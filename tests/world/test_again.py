@@ -1,24 +1,22 @@
-"""Versions, rollback, replay, backfill and explain on a real node."""
-import time
+"""Versions, rollback, replay, backfill and explain."""
 import unittest
 from urllib.parse import quote
 
-from harness import Node, TestCase, instant, rfc3339, wait_for
+from world import START, Node
+
+from harness import TestCase, instant, rfc3339, wait_for
 
 HOUR = 3600
 
 
 def hours_back(count):
     """The start of an hour of the past, as text."""
-    return rfc3339((time.time() // HOUR - count) * HOUR)
+    return rfc3339((START // HOUR - count) * HOUR)
 
 
 class Again(TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.node = Node().start()
-        cls.addClassCleanup(cls.node.close)
-        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] == 3, "feature level 3")
+    def setUp(self):
+        self.node = self.enterContext(Node())
 
     def explain(self, job, at):
         answer = self.node.get(f"/api/v1/jobs/{job}/explain?at={quote(at)}")
@@ -144,11 +142,11 @@ class Again(TestCase):
         node.create(name="each-second", schedule="* * * * * *", command="true", enabled=False)
         path = "/api/v1/jobs/each-second/backfill"
         # BACKFILL_SLOTS_MAX is 100000, BACKFILL_PARALLEL_MAX 100
-        begin = time.time() // HOUR * HOUR - 100 * HOUR
+        begin = node.clock.now() // HOUR * HOUR - 100 * HOUR
         whole = {"from": rfc3339(begin), "to": rfc3339(begin + 99999)}
         self.assertEqual(node.post(f"{path}?dry_run=true", whole).json["total"], 100000)
         self.problem(node.post(path, {**whole, "to": rfc3339(begin + 100000)}), 422, "INVALID", "100001 due times", "/to")
-        self.problem(node.post(path, {**whole, "to": rfc3339(time.time() + 60)}), 422, "INVALID", "future", "/to")
+        self.problem(node.post(path, {**whole, "to": rfc3339(node.clock.now() + 60)}), 422, "INVALID", "future", "/to")
         self.problem(node.post(path, {**whole, "parallel": 101}), 422, "INVALID", "from 1 to 100", "/parallel")
         self.problem(node.post(path, {"from": "monday"}), 422, "INVALID", field="/from")
         self.problem(node.post(path, {**whole, "form": 1}), 422, "INVALID", "from", "/form")
@@ -166,7 +164,7 @@ class Again(TestCase):
         answer = self.explain("asked", ran["scheduled_time"])[0]
         self.assertEqual((answer["result"], answer["detail"]), ("ran", "It ran on node-1 and succeeded."))
         self.assertEqual(node.post("/api/v1/jobs/asked/disable").status, 200)
-        now = time.time()
+        now = node.clock.now()
         answer = self.explain("asked", rfc3339(now + 60))[0]
         self.assertEqual((answer["result"], answer["reason"]), ("not_a_slot", "disabled"))
         self.assertEqual(self.explain("asked", rfc3339(now - HOUR))[0]["reason"], "not_created")

@@ -1,10 +1,9 @@
-# ctest: once
 """explain answers for an autonomous job: while a host owes its report, and from its ranges after retention."""
-import tempfile
 import unittest
 
-from agents import Agent
-from harness import Node, TestCase, wait_for
+from world import Fleet, Node, listens
+
+from harness import TestCase, wait_for
 
 
 class Reports(TestCase):
@@ -17,16 +16,9 @@ class Reports(TestCase):
         return next((run for run in self.node.get("/api/v1/jobs/tick/executions").json["executions"] if wanted(run)), None)
 
     def test_explain(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.node = Node(config=f"agents: {{socket: {folder.name}/agents.sock}}\nstorage: {{executions_per_job: 3}}\n")
-        self.addCleanup(self.node.close)
-        self.node.start()
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "the feature level to rise")
-        agents = [Agent(f"web-{number}") for number in (1, 2)]
-        for agent in agents:
-            self.addCleanup(agent.close)
-            agent.join("--local", "--socket", f"{folder.name}/agents.sock").start()
+        self.node = self.enterContext(Node(listens() + "storage: {executions_per_job: 3}\n"))
+        fleet = self.enterContext(Fleet(self.node))
+        fleet.add("web-1", "web-2")
         self.node.create(name="tick", schedule="* * * * * *", command="true", autonomous=True, concurrency="allow",
                          placement={"hosts": ["*"], "all": True})
         done = wait_for(lambda: self.find_run(lambda run: run["status"] == "success" and run["hosts"]["success"] == 2), "a run on both hosts")
@@ -36,14 +28,14 @@ class Reports(TestCase):
         self.assertIn("Of 2 hosts, 2 succeeded", answer["detail"])
         self.assertIn("web-2 has reported the status success", self.explain(done["scheduled_time"], "web-2")["detail"])
 
-        agents[1].stop()
+        fleet.agents["web-2"].stop()
         newest = self.find_run(lambda run: True)["scheduled_time"]
         open_run = wait_for(lambda: self.find_run(lambda run: run["scheduled_time"] > newest and run["hosts"]["success"] == 1), "a run without web-2")
         answer = self.explain(open_run["scheduled_time"], "web-2")
         self.assertEqual((answer["result"], answer["reason"]), ("waiting", "not_reported"), answer)
         self.assertIn("Not reported yet: the host web-2", answer["detail"])
         self.assertIn("Not reported yet: the host web-2", self.explain(open_run["scheduled_time"])["detail"])
-        agents[1].start()
+        fleet.agents["web-2"].start()
         wait_for(lambda: self.explain(open_run["scheduled_time"], "web-2")["reason"] != "not_reported", "the report of web-2")
 
 

@@ -1,22 +1,14 @@
-# ctest: once
-"""Calls through the API and chronosctl; in a cluster, across the loss of its leader."""
+"""Calls through the API and chronosctl."""
 import json
-import threading
 import unittest
 
-from agents import LISTENS
-from ctl import CtlCase
-from fleet import Fleet
-from harness import Node, Receiver, TestCase, instant, wait_for
-from members import Cluster, write
+from world import CtlCase, Fleet, Node, listens
+
+from harness import Receiver, TestCase, instant, wait_for
 
 CALL_KEY_MAX, CALL_GROUP_MAX, CALL_PARAMS_MAX, CALLS_PER_REQUEST_MAX = 128, 64, 16 * 1024, 1000
 CALLS = "/api/v1/jobs/remind/calls"
 USER = {"user": {"type": "number"}, "tone": {"default": "kind"}}
-
-
-def wait_for_level(node):
-    wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "the feature level")
 
 
 def keys_of(receiver):
@@ -24,13 +16,6 @@ def keys_of(receiver):
 
 
 class OneNode(CtlCase):
-    has_clock = True
-
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        wait_for_level(cls.node)
-
     def remind(self, **job):
         return self.node.create(name="remind", schedule="@manually", **(job or {"command": "true"}))
 
@@ -65,9 +50,9 @@ class OneNode(CtlCase):
     def test_a_call_is_moved_and_becomes_a_run(self):
         self.remind(params=USER, command='echo "$CHRONOS_PARAM_USER $CHRONOS_PARAM_TONE $CHRONOS_IDEMPOTENCY_KEY"')
         self.node.create(name="below", schedule="@manually", depends_on=["remind"], command="true")
-        before = int(self.clock.now())
+        before = int(self.node.clock.now())
         self.out("call", "add", "remind", "--key", "a:b@c+d", "--delay", "72h", "--group", "acme", "-p", "user=1")
-        self.assertTrue(before <= instant(self.node.get(f"{CALLS}/a:b@c+d").json["at"]) - 72 * 3600 <= self.clock.now())
+        self.assertTrue(before <= instant(self.node.get(f"{CALLS}/a:b@c+d").json["at"]) - 72 * 3600 <= self.node.clock.now())
         self.assertIn('{"user":1}', self.out("call", "get", "remind", "a:b@c+d"))
         self.assertEqual((self.counts()["waiting"], self.node.metric("chronos_calls_waiting")), (1, 1))
         self.assertEqual(self.explained("remind", self.node.get(f"{CALLS}/a:b@c+d").json["at"])[0], "future")
@@ -118,7 +103,7 @@ class OneNode(CtlCase):
         self.remind(command="true", enabled=False)
         self.add({"group": "a", "delay": "1h"}, {"key": "late", "group": "b"}, {"group": "b", "delay": "1h"})
         at = self.node.get(f"{CALLS}/late").json["at"]
-        wait_for(lambda: 0 < self.node.metric("chronos_calls_overdue_seconds") <= self.clock.now() - instant(at) + 1, "the gauge")
+        wait_for(lambda: 0 < self.node.metric("chronos_calls_overdue_seconds") <= self.node.clock.now() - instant(at) + 1, "the gauge")
         self.assertEqual(self.explained("remind", at), ("waiting", "The call late has this time, and waits."))
         self.assertIn("No call has this time", self.explained("remind", "2100-01-01T00:00Z")[1])
         self.assertIn("1 of them replaced", self.ctl("call", "add", "remind", "-f", "-", stdin='{"key": "x"}\n' * 2)[1])
@@ -183,25 +168,23 @@ class OneNode(CtlCase):
         self.assertEqual([row["after"] for row in self.node.get("/api/v1/audit?action=call.repeat&limit=1").json["entries"]], [{"all": True}])
 
     def test_limits_of_the_job_and_of_a_group(self):
-        answers = threading.Event()
-        with Receiver(lambda path, nth: (200 if answers.wait(120) else 500, {}, b"")) as target:
-            self.addCleanup(answers.set)
-            self.remind(webhook=target.url, max_concurrent=3, calls={"group_max_concurrent": 2})
-            self.add(*({"key": f"a{i}", "group": "a"} for i in range(4)))
-            self.wait_counts(waiting=2, running=2)
-            self.add(*({"key": f"b{i}", "group": "b"} for i in range(3)))
-            self.wait_counts(waiting=4, running=3)
-            self.assertEqual(self.listed("&status=running"), ["a0", "a1", "b0"])
-            self.problem(self.node.delete(f"{CALLS}/a0"), 409, "CONFLICT", contains="cancel the run")
-            self.add({"key": "a0", "delay": "1h"})
-            self.assertIn("run cancel exec_", self.ctl("call", "delete", "remind", "a0")[1])
-            self.assertEqual(len(self.out("run", "list", "--job", "remind", "--call", "b0", "-o", "name").split()), 1)
-            wait_for(lambda: self.node.metric("chronos_calls_overdue_seconds") > 0, "calls of full groups to be overdue")
-            self.node.patch("/api/v1/jobs/remind", {"max_concurrent": 10})
-            self.wait_counts(waiting=3, running=4)
-            answers.set()
-            self.wait_counts()
-            self.assertEqual([run["status"] for run in self.node.executions("remind")], ["success"] * 7)
+        gate = self.node.work / "gate"
+        self.remind(command=f"until [ -e {gate} ]; do sleep 1; done", max_concurrent=3, calls={"group_max_concurrent": 2})
+        self.add(*({"key": f"a{i}", "group": "a"} for i in range(4)))
+        self.wait_counts(waiting=2, running=2)
+        self.add(*({"key": f"b{i}", "group": "b"} for i in range(3)))
+        self.wait_counts(waiting=4, running=3)
+        self.assertEqual(self.listed("&status=running"), ["a0", "a1", "b0"])
+        self.problem(self.node.delete(f"{CALLS}/a0"), 409, "CONFLICT", contains="cancel the run")
+        self.add({"key": "a0", "delay": "1h"})
+        self.assertIn("run cancel exec_", self.ctl("call", "delete", "remind", "a0")[1])
+        self.assertEqual(len(self.out("run", "list", "--job", "remind", "--call", "b0", "-o", "name").split()), 1)
+        wait_for(lambda: self.node.metric("chronos_calls_overdue_seconds") > 0, "calls of full groups to be overdue")
+        self.node.patch("/api/v1/jobs/remind", {"max_concurrent": 10})
+        self.wait_counts(waiting=3, running=4)
+        gate.touch()
+        self.wait_counts()
+        self.assertEqual([run["status"] for run in self.node.executions("remind")], ["success"] * 7)
 
     def test_the_rate_of_a_group(self):
         self.remind(command="true", calls={"group_rate": "2/10m"})
@@ -209,10 +192,10 @@ class OneNode(CtlCase):
         self.add(*[{}] * 3)
         for waiting in (2, 1):
             self.wait_counts(waiting=waiting)
-            self.clock.step(200)
+            self.node.clock.step(200)
             self.serve_another_job()
             self.assertEqual(self.counts()["waiting"], waiting)
-            self.clock.step(100)
+            self.node.clock.step(100)
         wait_for(lambda: len(self.node.executions("remind", status="success")) == 3, "the last call")
 
     def test_a_missing_host_skips_only_the_first_calls(self):
@@ -222,7 +205,7 @@ class OneNode(CtlCase):
         self.node.create(name="other", schedule="@manually", command="true")
         for _ in range(3):
             self.serve_another_job()
-        self.clock.step(10)  # SKIPPED_WAIT_MS
+        self.node.clock.step(10)  # SKIPPED_WAIT_MS
         wait_for(lambda: len(self.node.executions("remind", status="skipped")) > 1, "the next skipped run")
         times = sorted(instant(run["completed_at"]) for run in self.node.executions("remind") if run["status"] == "skipped")
         self.assertGreater(min(b - a for a, b in zip(times, times[1:])), 9)
@@ -249,7 +232,6 @@ class OneNode(CtlCase):
 class ShortHistory(TestCase):
     def test_explain_does_not_deny_a_call_whose_run_is_deleted(self):
         with Node(config="storage:\n  executions_per_job: 2\n") as node:
-            wait_for_level(node)
             node.create(name="remind", schedule="@manually", command="true", enabled=False)
             node.post(CALLS, {"key": "first"})
             at = node.get(f"{CALLS}/first").json["at"]
@@ -264,7 +246,7 @@ class ShortHistory(TestCase):
 
 class OnAHost(TestCase):
     def test_calls_run_side_by_side_with_their_keys(self):
-        with Node(config=LISTENS) as node, Fleet(node) as fleet:
+        with Node(config=listens()) as node, Fleet(node) as fleet:
             fleet.add("web-1")
             node.create(name="remind", schedule="@manually", command="echo $CHRONOS_IDEMPOTENCY_KEY", placement={"hosts": ["web-1"]}, enabled=False)
             node.post(CALLS, {"calls": [{}] * 3})
@@ -272,20 +254,6 @@ class OnAHost(TestCase):
             node.post("/api/v1/jobs/remind/enable")
             wait_for(lambda: "call_counts" not in node.get("/api/v1/jobs/remind").json, "all calls")
             self.assertEqual(sorted((run["status"], run["output"].strip()) for run in node.executions("remind")), [("success", key) for key in keys])
-
-
-class ThreeNodes(TestCase):
-    def test_calls_outlive_their_leader(self):
-        with Cluster() as cluster, Receiver() as target:
-            leader, follower = cluster.leader(), cluster.followers()[0]
-            wait_for_level(follower)
-            write(follower, name="remind", schedule="@manually", webhook=target.url, enabled=False)
-            self.assertEqual(follower.post(CALLS, {"calls": [{"group": f"g{i % 3}"} for i in range(30)]}).status, 202)
-            self.assertEqual(follower.post(f"{CALLS}/repeat").json, {"count": 0})
-            self.assertEqual(leader.stop(), 0)
-            wait_for(lambda: follower.post("/api/v1/jobs/remind/enable").status == 200, "a new leader")
-            wait_for(lambda: "call_counts" not in follower.get("/api/v1/jobs/remind").json, "all calls")
-            self.assertEqual(len(set(keys_of(target))), 30)
 
 
 if __name__ == "__main__":
