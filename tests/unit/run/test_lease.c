@@ -116,8 +116,9 @@ static void test_runs_end_before_it_does(void **state)
 static void test_nothing_starts_between_its_end_and_the_timer(void **state)
 {
     struct node *node = &((struct fixture *)*state)->node;
-    grant(node, 100 * LEASE_MS);
-    clock_shift_ms += 100 * LEASE_MS;
+    grant(node, LEASE_MS);
+    assert_int_equal(uv_timer_stop(&node->runner->handles->lease), 0);
+    pass(node, LEASE_MS);
     struct id run = start(node, "succeed");
     struct id other = start(node, "fail"); /* the loop has run many times since */
     assert_true(node->runner->has_lease);

@@ -37,7 +37,9 @@ CURLcode __wrap_curl_easy_perform(CURL *curl);
 
 CURLcode __wrap_curl_easy_perform(CURL *curl)
 {
-    return last_result = __real_curl_easy_perform(curl);
+    const CURLcode result = __real_curl_easy_perform(curl);
+    last_result = result;
+    return result;
 }
 
 static void test_the_oldest_spans_are_dropped(void **state)
@@ -60,7 +62,7 @@ static void test_the_oldest_spans_are_dropped(void **state)
     assert_int_equal(stats.dropped, 1);
     assert_int_equal(stats.sent, 0);
     exporter_stop(exporter);
-    assert_int_equal(last_result, CURLE_ABORTED_BY_CALLBACK); /* the stop has not waited for the request's timeout */
+    assert_true(last_result == CURLE_ABORTED_BY_CALLBACK); /* the stop has not waited for the request's timeout */
     (void)close(fd);
 }
 
