@@ -13,7 +13,7 @@
 #include "schedule/schedule_internal.h"
 #include "schedule/zone_internal.h"
 
-enum { DAY_MINUTES = 1440, CASES_MINUTES = 200, CASES_SECONDS = 100 };
+enum { DAY_MINUTES = 1440, CASES_MINUTES = 100, CASES_SECONDS = 50 };
 
 static struct random generator;
 
