@@ -12,11 +12,13 @@ import termios
 import time
 import unittest
 
-from harness import BUILD, DEADLINE_S, Node, TestCase, rfc3339, wait_for
+from clock import Clock
+from harness import BUILD, DEADLINE_S, Node, TestCase, instant, rfc3339, wait_for
 from members import QuickCluster
 
 CTL = str(BUILD / "bin" / "chronosctl")
 HOUR_S = 3600
+MORNING = instant("2035-01-01T09:05:00Z")  # no hour begins and no job is due during a test
 
 
 def ctl(node, *words):
@@ -34,13 +36,13 @@ class Overview(TestCase):
         return job
 
     def timeline(self, node):
-        begin = time.time() // HOUR_S * HOUR_S
+        begin = node.clock.now() // HOUR_S * HOUR_S
         answer = node.get(f"/api/v1/timeline?from={rfc3339(begin - HOUR_S)}&until={rfc3339(begin + 2 * HOUR_S)}&step_ms=3600000")
         self.assertEqual(answer.status, 200, answer)
         return answer.json["buckets"]
 
     def test_it_survives_a_start(self):
-        with Node() as node:
+        with Clock(MORNING) as clock, Node(clock=clock) as node:
             self.failing(node)
             node.create(name="hourly", schedule="30 * * * *", command="true")
             before = node.get("/api/v1/attention").json

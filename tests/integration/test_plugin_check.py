@@ -17,10 +17,13 @@ PLUGINS = BUILD / "lib" / "chronos" / "plugins"
 FIXTURES = BUILD / "tests" / "abi" / "plugins"
 SOURCE = Path(__file__).with_name("unfit_executor.c")
 
+PATIENCE = 20  # only a call that hangs reaches the limits
+FOUND_BY_A_LIMIT = ("SLOW_START", "IGNORES_CANCEL", "OUTPUT_AT_THE_END")
 
-def check(plugin, *arguments):
+
+def check(plugin, *arguments, patience=PATIENCE):
     """The exit code and {case: (result, message)}."""
-    done = subprocess.run([CHECK, "--json", *arguments, plugin], capture_output=True, text=True, timeout=200)
+    done = subprocess.run([CHECK, "--json", "--seed", "1", "--timeout-factor", str(patience), *arguments, plugin], capture_output=True, text=True, timeout=200)
     assert done.stdout, done.stderr
     return done.returncode, {case["name"]: (case["result"], case["message"]) for case in json.loads(done.stdout)["cases"]}
 
@@ -51,12 +54,13 @@ class UnfitTest(unittest.TestCase):
                 ("IGNORES_CANCEL", "executor.cancel", "complete() was not called"),
                 ("OUTPUT_AT_THE_END", "executor.live-output", "the output came only when the run ended")):
             with self.subTest(fault=fault):
-                code, cases = check(self.plugin(fault), "--cases", case, "--job", "{}", "--job", '{"stays": true}')
+                code, cases = check(self.plugin(fault), "--cases", case, "--job", "{}", "--job", '{"stays": true}',
+                                    patience=1 if fault in FOUND_BY_A_LIMIT else PATIENCE)
                 self.assertEqual((code, cases[case][0]), (1, "failed"), cases)
                 self.assertIn(sentence, cases[case][1])
 
     def test_what_never_completes_fails_and_ends_the_check(self):
-        code, cases = check(self.plugin("NEVER_COMPLETES"))
+        code, cases = check(self.plugin("NEVER_COMPLETES"), patience=1)
         self.assertEqual((code, cases["executor.run"][0]), (1, "failed"))
         self.assertIn("complete() was not called", cases["executor.run"][1])
         self.assertLess(len(cases), 5, "the other cases would wait as long")

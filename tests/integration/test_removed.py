@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from harness import BUILD, TestCase, wait_for
-from members import QUIET, Cluster, Member, write
+from members import QUIET, Member, QuickCluster, write
 from test_tls import Authority
 
 JOIN = "/api/v1/cluster/join"
@@ -34,10 +34,10 @@ class Secure(TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = folder.name
         self.authority = Revoker(self.folder)
-        self.cluster = Cluster()
+        self.cluster = QuickCluster()
         for node in self.cluster.nodes:
             self.secure(node)
-        self.addCleanup(lambda: [node.close() for node in self.cluster.nodes])
+        self.addCleanup(self.cluster.__exit__)
         self.cluster.__enter__()
 
     def crl(self, node):
@@ -140,7 +140,7 @@ class Revoked(Secure):
         out.kill9()
         out.begin()  # opens new links to a node that does not have the list
         wait_for(lambda: any("certificate revoked" in n.log().rsplit("links reconnect", 1)[1] for n in others), "it to be refused")
-        leader = next(n for n in others if n.status()["is_leader"])
+        leader = wait_for(lambda: next((n for n in others if n.status()["is_leader"]), None), "a leader among the others")
         write(leader, name="on", **QUIET)
         self.assertEqual(out.get("/api/v1/jobs/on").status, 404)
         self.assertFalse(any(self.reached(node, out) for node in others))

@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import os
+import random
 import socket
 import subprocess
 import tempfile
@@ -26,7 +27,7 @@ def take(node, **more):
 def fill(node, count=100):
     """Writes more than the kernel buffers on both ends of a connection, with content that does not compress."""
     for i in range(count):
-        text = base64.b64encode(os.urandom(90_000)).decode()
+        text = base64.b64encode(random.Random(i).randbytes(90_000)).decode()
         node.create(name=f"large-{i}", schedule="@manually", command=f"true {text}")
 
 

@@ -9,7 +9,7 @@ from collections import Counter
 from pathlib import Path
 
 from harness import TestCase, instant, wait_for
-from members import NETWORK, QUIET, Cluster, Member, free_port, write
+from members import NETWORK, QUIET, Member, QuickCluster, free_port, write
 
 HOLD = "pause_00000000000000000000000001"
 TWIN = "another cluster of the same origin is running"
@@ -79,7 +79,7 @@ class Addresses(Case):
         wait_for(lambda: sorted(p["address"] for p in leader.status()["peers"]) == sorted(addresses), "the new addresses")
 
     def test_all_change_and_then_swap(self):
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             write(cluster.leader(), name="kept", **QUIET)
             addresses = [f"{NETWORK}.{n}:{free_port(f'{NETWORK}.{n}')}" for n in (11, 12, 13)]
             self.restart_at(cluster, addresses)
@@ -102,7 +102,7 @@ class Addresses(Case):
 
 class Twins(Case):
     def test_a_copy_never_stops_production(self):
-        with Cluster() as production:
+        with QuickCluster() as production:
             self.tick(production.leader())
             self.snapshot(production.leader())
             self.runs_on(*production.nodes)
@@ -137,7 +137,7 @@ class Twins(Case):
 
     def test_the_old_cluster_starts_late(self):
         """Only the restored node knows the others, and they elect a leader before it calls."""
-        with Cluster(size=1) as old:
+        with QuickCluster(size=1) as old:
             node, = old.nodes
             self.tick(node)
             self.snapshot(node)
@@ -150,7 +150,7 @@ class Twins(Case):
             self.assertEqual(new.status()["pauses"], [])
 
     def test_a_second_restore_replaces_the_first(self):
-        with Cluster(size=1) as old:
+        with QuickCluster(size=1) as old:
             write(old.nodes[0], name="kept", **QUIET)
             self.snapshot(old.nodes[0])
         first = self.restored(21).start()
@@ -175,7 +175,7 @@ class OldDisks(Case):
         shutil.move(self.folder / node.name, node.data_dir)
 
     def test_the_leader_repairs_its_followers(self):
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             leader, followers = cluster.leader(), cluster.followers()
             for node in followers:
                 self.copy_disk(node)
@@ -192,14 +192,14 @@ class OldDisks(Case):
             self.assertEqual(warnings(cluster.settle()), "")
 
     def test_the_last_leader_saves_its_data(self):
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             leader = cluster.leader()
             for node in cluster.followers():
                 node.kill9()
             self.assertEqual(leader.post("/api/v1/cluster/snapshots").status, 201)
 
     def test_a_node_with_entries_that_the_leader_lacks_ends(self):
-        with Cluster() as cluster:
+        with QuickCluster() as cluster:
             leader, followers = cluster.leader(), cluster.followers()
             for node in followers:
                 self.copy_disk(node)
