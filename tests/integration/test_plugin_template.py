@@ -11,7 +11,6 @@ from pathlib import Path
 
 from harness import BUILD, ROOT, Node, TestCase, wait_for
 
-PATIENT = ("--seed", "1", "--timeout-factor", "20")  # only a call that hangs reaches the limits
 JOBS = "/api/v1/jobs"
 
 
@@ -159,7 +158,7 @@ class TemplateTest(TestCase):
 
     def follow(self, plugin):
         """Steps 4 to 7."""
-        checked = call(self.prefix / "bin" / "chronosctl", "plugin", "check", *PATIENT, "--include", "executor.run|host", plugin)
+        checked = call(self.prefix / "bin" / "chronosctl", "plugin", "check", "--seed", "1", "--include", "executor.run|host", plugin)
         self.assertNotIn("FAIL", checked)
         self.assertNotIn("storage", checked.split("\n", 1)[1], "cases for other kinds of plugins are left out")
         place = self.work / "opt" / plugin.parent.parent.name / "executor_hello.so"
