@@ -21,7 +21,8 @@ power_cuts() { build/bin/chronos-power lmdb "$1-$(($1 + 99))" && build/bin/chron
 unit_tests() { ctest --test-dir build --output-on-failure -R '^unit\.' -LE long; }
 world() { ctest --test-dir build --output-on-failure -R '^world\.'; }
 laws() { CHRONOS_TEST_SEEDS=3 python3 -B tests/integration/test_laws.py; }
-crashes() { ctest --test-dir build --output-on-failure -R '^integration\.(crash|store_repair|migrate.*|openapi)\.'; }
+crashes() { ctest --test-dir build --output-on-failure -R '^integration\.(crash|store_repair|migrate.*)\.'; }
+requests() { CHRONOS_TEST_SCALE=full CHRONOS_TEST_SEEDS=20 python3 -B tests/integration/test_openapi.py -k made_up; }
 
 # Each of the three has all of the time, and gives its searches shares of it.
 explore_simulators() {
@@ -33,7 +34,8 @@ explore_simulators() {
 
 explore_parsers() {
     check "unit tests" rounds $(($1 / 3)) 1000 unit_tests
-    check "crashes and API" rounds $(($1 / 3)) 1000 crashes
+    check "crashes" rounds $(($1 / 6)) 1000 crashes
+    check "made-up requests" rounds $(($1 / 6)) 1 requests
     build fuzz && check "fuzzing" sh tests/fuzz/explore.sh build-fuzz $(($1 / 3))
 }
 
