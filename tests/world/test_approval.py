@@ -1,5 +1,4 @@
 """Runs that wait for a person: who may decide, what follows, and what the views and notifiers say."""
-import hashlib
 import json
 import unittest
 
@@ -22,13 +21,7 @@ def waiting(node, job, count=1):
 
 class Approval(CtlCase):
     def new_node(self):
-        node = Node(environment={"CHRONOS_SERVER_PUBLIC_URL": PUBLIC_URL})
-        tokens = node.work / "tokens"
-        tokens.write_text(f"root:{hashlib.sha256(ROOT_TOKEN.encode()).hexdigest()}\n")
-        tokens.chmod(0o600)
-        node.config = f"{listens()}auth: {{tokens_file: {tokens}}}\n"
-        node.headers = {"Authorization": f"Bearer {ROOT_TOKEN}"}
-        return node
+        return Node(listens(), {"CHRONOS_SERVER_PUBLIC_URL": PUBLIC_URL}).require_token(ROOT_TOKEN)
 
     def setUp(self):
         super().setUp()

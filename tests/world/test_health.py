@@ -1,6 +1,5 @@
 """Health and the users of locks as the API, metrics and chronosctl show them, also to a token for some jobs. test_rounds.py has the
 cases that decide a job's health."""
-import hashlib
 import json
 import unittest
 
@@ -117,15 +116,11 @@ class OneNode(CtlCase):
 
 
 class Scope(CtlCase):
+    def new_node(self):
+        return Node().require_token("test-token-" + 30 * "x")
+
     def setUp(self):
-        self.node, secret = Node(), "test-token-" + 30 * "x"
-        self.addCleanup(self.node.close)
-        tokens = self.node.work / "tokens"
-        tokens.write_text(f"admin:{hashlib.sha256(secret.encode()).hexdigest()}\n")
-        tokens.chmod(0o600)
-        self.node.config = f"auth: {{tokens_file: {tokens}}}\n"
-        self.node.headers = {"Authorization": f"Bearer {secret}"}
-        self.node.start()
+        super().setUp()
         made = self.node.post("/api/v1/tokens", {"name": "team", "role": "viewer", "name_prefix": "our-"})
         self.assertEqual(made.status, 201, made)
         self.team = {"Authorization": f"Bearer {made.json['token']}"}

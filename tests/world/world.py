@@ -1,4 +1,5 @@
 """Node, Agent, Fleet and the test cases of tests/integration, in one process on simulated time. README.md says how to use them."""
+import hashlib
 import http.server
 import json
 import sys
@@ -90,6 +91,15 @@ class Node(harness.Node):
         super().__init__(config, environment=environment, program=simulation.PROGRAM, clock=Clock(now))
         self.world, self.worlds, self.relay = None, 0, None
 
+    def require_token(self, token):
+        """Before the start: the administrator root has this token, and the requests of the test send it."""
+        path = self.work / "tokens"
+        path.write_text(f"root:{hashlib.sha256(token.encode()).hexdigest()}\n")
+        path.chmod(0o600)
+        self.config = f"{self.config or ''}auth: {{tokens_file: {path}}}\n"
+        self.headers = {"Authorization": f"Bearer {token}"}
+        return self
+
     def run(self, *words):
         """Starts a program in the node's process."""
         if not self.world:
@@ -143,6 +153,7 @@ class Node(harness.Node):
             def relay(self):
                 body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
                 answer = node.request(self.command, self.path, body or None, dict(self.headers))
+                node.clock.step(0.1)  # for a program that polls
                 self.send_response_only(answer.status)
                 for name, value in answer.headers.items():
                     if name != "Transfer-Encoding":
@@ -222,7 +233,7 @@ class Fleet(fleet.Fleet):
 
 class CtlCase(ctl.CtlCase):
     """Each test has a node of its own."""
-    config = None
+    program = Clock.programs / "bin" / "chronosctl"
 
     @classmethod
     def setUpClass(cls):
@@ -236,15 +247,13 @@ class CtlCase(ctl.CtlCase):
         self.node = self.enterContext(self.new_node())
 
     def new_node(self):
-        return Node(self.config, self.environment)
+        return Node(environment=self.environment)
 
     def tearDown(self):
         pass
 
     def ctl(self, *words, environment=None, server=None, **more):
         return super().ctl(*words, server=server or self.node.address(), environment={**self.node.clock.environment, **(environment or {})}, **more)
-
-    program = Clock.programs / "bin" / "chronosctl"
 
 
 class Stage(stage.Stage):

@@ -1,13 +1,10 @@
-# ctest: once
 """Unusual runs on nodes and hosts: the note in lists, overview and status, and the event."""
-import hashlib
 import json
 import unittest
 
-from agents import LISTENS
-from ctl import CtlCase
-from fleet import Fleet
-from harness import Node, Receiver, wait_for
+from world import CtlCase, Fleet, Node, listens
+
+from harness import Receiver, wait_for
 
 ROOT_TOKEN = f"chr_{1:064x}"
 RUNS_MIN = 7
@@ -15,21 +12,8 @@ NOTE = "printed nothing, usually 40 kB"
 
 
 class Unusual(CtlCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.node = Node()
-        cls.addClassCleanup(cls.node.close)
-        tokens = cls.node.work / "tokens"
-        tokens.write_text(f"root:{hashlib.sha256(ROOT_TOKEN.encode()).hexdigest()}\n")
-        tokens.chmod(0o600)
-        cls.node.config = f"{LISTENS}\nauth: {{tokens_file: {tokens}}}\n"
-        cls.node.headers = {"Authorization": f"Bearer {ROOT_TOKEN}"}
-        cls.node.start()
-        cls.server = f"127.0.0.1:{cls.node.port}"
-
-    def tearDown(self):
-        for job in self.node.get("/api/v1/jobs").json["jobs"]:
-            self.node.delete(f"/api/v1/jobs/{job['id']}?cancel=true")
+    def new_node(self):
+        return Node(listens()).require_token(ROOT_TOKEN)
 
     def command(self, name):
         """It prints 40 kB, unless the file NAME-HOST or NAME-NODE exists."""
@@ -46,7 +30,6 @@ class Unusual(CtlCase):
         with Receiver() as asking, Receiver() as other:
             for name, fields in (("asking", {"webhook": asking.url, "on": ["unusual"]}), ("other", {"webhook": other.url})):
                 self.node.put(f"/api/v1/notifiers/{name}", {"group_wait": "0s", **fields})
-                self.addCleanup(self.node.delete, f"/api/v1/notifiers/{name}")
             runs = []
             for name in ("dump", "copy"):
                 self.node.create(name=name, schedule="@manually", command=self.command(name), tags={"team": name})
