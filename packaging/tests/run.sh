@@ -1,7 +1,7 @@
 #!/bin/sh
 # Builds and tests the packages of HEAD: `sh packaging/tests/run.sh [short]`, as root. The last line is "N passed, N failed".
 #
-#   short   for CI: the Debian packages, in an overlay of this machine's system; upgrades from the same build under an older version
+#   short   the Debian packages, in an overlay of this machine's system; upgrades from the same build under an older version
 #   same    as short, in a clean root made by debootstrap
 #   (none)  also: the same build twice, rpms, the Ansible role, a clean root made by debootstrap, an upgrade from an earlier commit with its data
 #

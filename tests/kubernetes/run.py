@@ -1,4 +1,4 @@
-"""The cases of the default run, on one cluster: those of all test files here that are not marked `@kube.long`.
+"""The short cases, on one cluster: those of all test files here that are not marked `@kube.long`.
 
 The files that need no node come first, since a guest would run their pods. The chart boots the guest with its images.
 """

@@ -27,7 +27,7 @@ requests() { CHRONOS_TEST_SCALE=full CHRONOS_TEST_SEEDS=20 python3 -B tests/inte
 # Each of the three has all of the time, and gives its searches shares of it.
 explore_simulators() {
     check "simulator" build/bin/chronos-sim --start "$first_seed" --seconds $(($1 / 3))
-    check "simulator with hosts" build/bin/chronos-sim --start $((2000000000000 + first_seed)) --seconds $(($1 / 6))
+    check "simulator with hosts" build/bin/chronos-sim --start $((2000000000000 + first_seed)) --seconds $(($1 / 6)) --full
     check "power cuts" rounds $(($1 / 6)) 100 power_cuts
     check "world" rounds $(($1 / 3)) 1 world
 }
