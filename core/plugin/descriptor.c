@@ -140,14 +140,23 @@ static enum status copy_storage_ops(struct chronos_storage_ops *out, const void 
         return error_set(err, STATUS_NOT_IMPLEMENTED, "the reserved field of chronos_storage_ops is not 0");
 #define MANDATORY(slot)                                                                                                \
     if (!out->slot)                                                                                                    \
-        return missing_slot("storage." #slot, err);
-    MANDATORY(open)
-    MANDATORY(limits)
-    MANDATORY(table)
-    MANDATORY(begin)
-    MANDATORY(commit)
-    MANDATORY(abort) MANDATORY(get) MANDATORY(put) MANDATORY(del) MANDATORY(cursor_open) MANDATORY(cursor_close)
-        MANDATORY(cursor_move) MANDATORY(stat) MANDATORY(sync) MANDATORY(close) return STATUS_OK;
+    return missing_slot("storage." #slot, err)
+    MANDATORY(open);
+    MANDATORY(limits);
+    MANDATORY(table);
+    MANDATORY(begin);
+    MANDATORY(commit);
+    MANDATORY(abort);
+    MANDATORY(get);
+    MANDATORY(put);
+    MANDATORY(del);
+    MANDATORY(cursor_open);
+    MANDATORY(cursor_close);
+    MANDATORY(cursor_move);
+    MANDATORY(stat);
+    MANDATORY(sync);
+    MANDATORY(close);
+    return STATUS_OK;
 }
 
 static enum status copy_executor_ops(struct chronos_executor_ops *out, const void *ops, struct error *err)

@@ -41,7 +41,10 @@ class Keeps(AgentCase):
 
     def test_the_run_says_that_its_output_is_lost(self):
         run = self.end_on_a_full_node()
-        self.clock.step(30)  # STORE_PATIENCE_MS
+        for _ in range(3):  # STORE_PATIENCE_MS, in steps after which the host is in contact again, so that it is not lost
+            links = self.web.log().count(" connected ")
+            self.clock.step(10)
+            wait_for(lambda: self.web.log().count(" connected ") > links or self.node.execution(run)["completed_at"], "the agent to dial again")
         self.finish(run, "success")
         self.assertIn("no node could store it", self.output(run))
 

@@ -54,7 +54,7 @@ class Minority(TestCase):
 
     def shrinks(self, node):
         ages = [self.age(node)]
-        wait_for(lambda: ages.append(self.age(node)) or ages[-1] < ages[-2], "the age to begin anew")
+        wait_for(lambda: ages.append(self.age(node)) or ages[-1] < ages[-2] or ages[-1] == 0, "the age to begin anew")  # 0: it leads
 
     def none_was_taken(self, node):
         write(node, name="again", **QUIET)
