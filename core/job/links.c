@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "job/scope.h"
-#include "base/job_file.h"
+#include "base/jobs/job_file.h"
 #include "base/json_members.h"
 #include "base/map.h"
 #include "job/fields.h"

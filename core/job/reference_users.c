@@ -1,6 +1,6 @@
 #include "job/reference_users.h"
 
-#include "base/job_file_values.h"
+#include "base/jobs/job_file_values.h"
 #include "job/lineage.h"
 #include "job/references.h"
 #include "job/scope.h"

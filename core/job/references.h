@@ -32,7 +32,7 @@ void references_warn_of_required(const struct job_defaults *defaults, const cJSO
  * stays. It reads the view only if there is such an id. Any thread. */
 void references_show_names(struct state_view *view, struct buffer *json, size_t begin);
 
-/* The jobs that change together with this one (base/job_file_values.h). */
+/* The jobs that change together with this one (base/jobs/job_file_values.h). */
 bool references_is_changing(const cJSON *document, const char *job);
 
 #endif

@@ -11,7 +11,7 @@
 #include "api/request/query.h"
 #include "api/request/route.h"
 #include "api/request/scan.h"
-#include "base/job_file.h"
+#include "base/jobs/job_file.h"
 #include "base/logging.h"
 #include "index/job_filter.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/job_file_values.h"
+#include "base/jobs/job_file_values.h"
 #include "job/links.h"
 
 enum { LOOKUPS_MAX = 1000 }; /* of jobs and their parents in one turn of the loop */

@@ -1,4 +1,4 @@
-#include "base/job_file.h"
+#include "base/jobs/job_file.h"
 
 #include <stdlib.h>
 #include <string.h>

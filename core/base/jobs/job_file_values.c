@@ -1,8 +1,8 @@
-#include "base/job_file_values.h"
+#include "base/jobs/job_file_values.h"
 
 #include <stdio.h>
 
-#include "base/job_file.h"
+#include "base/jobs/job_file.h"
 #include "base/limits.h"
 #include "base/value_reference.h"
 

@@ -1,9 +1,9 @@
-#include "base/job_graph.h"
+#include "base/jobs/job_graph.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/job_file.h"
+#include "base/jobs/job_file.h"
 
 void job_graph_init(struct job_graph *graph)
 {

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/job_graph.h"
+#include "base/jobs/job_graph.h"
 #include "ctl/client/newest_run.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/job/jobs.h"

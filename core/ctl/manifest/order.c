@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/job_file.h"
-#include "base/job_graph.h"
+#include "base/jobs/job_file.h"
+#include "base/jobs/job_graph.h"
 #include "base/limits.h"
 #include "ctl/manifest/manifest.h"
 #include "ctl/terminal/show.h"

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/job_file.h"
-#include "base/job_file_values.h"
+#include "base/jobs/job_file.h"
+#include "base/jobs/job_file_values.h"
 #include "base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/terminal/problem.h"

@@ -5,8 +5,8 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
-#include "base/job_file.h"
-#include "base/job_graph.h"
+#include "base/jobs/job_file.h"
+#include "base/jobs/job_graph.h"
 #include "base/json.h"
 #include "base/limits.h"
 #include "ctl/client/rest.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/job_file.h"
+#include "base/jobs/job_file.h"
 #include "base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
