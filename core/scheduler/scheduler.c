@@ -560,6 +560,13 @@ static void clear(struct scheduler *s)
     s->node_count = 0;
 }
 
+static bool is_loaded(struct loading *loading, enum status status)
+{
+    if (status != STATUS_OK)
+        loading->status = error_set(loading->err, status, "a row cannot be read, or there is no memory for it");
+    return status == STATUS_OK;
+}
+
 /* As a change of such a row comes: the key in front of it. */
 static bool load_keyed(struct loading *loading, struct bytes key, struct bytes row,
                        enum status (*take)(struct scheduler *s, struct bytes change))
@@ -568,11 +575,9 @@ static bool load_keyed(struct loading *loading, struct bytes key, struct bytes r
     buffer_init(&change, key.size + row.size + 64);
     put_blob(&change, key.data, key.size);
     buffer_append(&change, row.data, row.size);
-    loading->status = change.failed ? change.failed : take(loading->s, buffer_bytes(&change));
+    const enum status status = change.failed ? change.failed : take(loading->s, buffer_bytes(&change));
     buffer_deinit(&change);
-    if (loading->status != STATUS_OK)
-        (void)error_set(loading->err, loading->status, "a row cannot be read, or there is no memory for it");
-    return loading->status == STATUS_OK;
+    return is_loaded(loading, status);
 }
 
 static bool load_resource(void *arg, struct bytes key, struct bytes row)
@@ -598,15 +603,13 @@ static bool load_backfill(void *arg, struct bytes key, struct bytes row)
 static bool load_tally(void *arg, struct bytes key, struct bytes row)
 {
     struct loading *loading = arg;
-    loading->status = tally_changed(loading->s, load_be64(key.data), row);
-    return loading->status == STATUS_OK;
+    return is_loaded(loading, key.size == 8 ? tally_changed(loading->s, load_be64(key.data), row) : STATUS_CORRUPT);
 }
 
 static bool load_health(void *arg, struct bytes key, struct bytes row)
 {
     struct loading *loading = arg;
-    loading->status = health_changed(loading->s, load_be64(key.data), row);
-    return loading->status == STATUS_OK;
+    return is_loaded(loading, key.size == 8 ? health_changed(loading->s, load_be64(key.data), row) : STATUS_CORRUPT);
 }
 
 static bool load_alert(void *arg, struct bytes key, struct bytes row)

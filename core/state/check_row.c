@@ -172,7 +172,9 @@ static enum status check_links(struct bytes key, struct bytes row, struct error 
 {
     struct link_row link;
     uint8_t kind = *(const uint8_t *)key.data;
-    if (key.size < 2 || key.size > LINK_KEY_MAX || kind < LINK_PARENT || kind >= LINK_KIND_END)
+    const bool joins_jobs = kind == LINK_PARENT || kind == LINK_CHILD;
+    if (key.size < 2 || key.size > LINK_KEY_MAX || kind < LINK_PARENT || kind >= LINK_KIND_END ||
+        (joins_jobs && key.size != 1 + 2 * SERIAL_KEY_SIZE))
         return error_set(err, STATUS_CORRUPT, "the key is not a link");
     return kind >= LINK_DEADLINE ? deadline_check_row(key, row, err) : link_row_decode(row, &link, err);
 }

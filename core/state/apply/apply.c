@@ -252,6 +252,8 @@ static enum status apply_all(struct apply *a, const struct state_entry *entries,
     for (uint32_t i = 0; i < count; i++) {
         a->changes->index = entries[i].index;
         enum status status = apply_entry(a, &entries[i], &results[i]);
+        if (status == STATUS_NOT_FOUND) /* leaves `err` untouched, whose code error_wrap returns */
+            status = error_set(a->err, STATUS_CORRUPT, "a row that the entry needs is missing");
         if (status)
             return error_wrap(a->err, "apply entry %" PRIu64, entries[i].index);
     }

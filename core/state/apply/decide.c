@@ -68,23 +68,37 @@ static bool is_continued(enum reason reason)
     return reason == REASON_PAUSED || reason == REASON_CALENDAR || reason == REASON_MAX_RUNS;
 }
 
+/* Into the `key` and `row` of the state. */
+static enum status encode_range(struct apply *a, const struct dropped_range *range)
+{
+    struct buffer *key = &a->state->key, *row = &a->state->row;
+    buffer_clear(key);
+    buffer_clear(row);
+    dropped_range_encode(range, key, row);
+    return key->failed || row->failed ? apply_buffer_failed(a, key->failed ? key : row, "a row of ranges") : STATUS_OK;
+}
+
+static enum status put_range(struct apply *a, const struct dropped_range *range)
+{
+    const enum status status = encode_range(a, range);
+    return status ? status : apply_put(a, STATE_RANGES, buffer_bytes(&a->state->key), buffer_bytes(&a->state->row));
+}
+
 /* Joins the job's newest range if that ended where this decision begins. *ret false: it has to stand alone. */
 static enum status continue_range(struct apply *a, uint64_t serial, const struct decision *decision,
                                   const struct decided_range *dropped, bool *ret)
 {
     struct store_cursor cursor;
-    struct dropped_range range;
-    struct buffer *key = &a->state->key, *row = &a->state->row;
+    struct dropped_range range = {.serial = serial, .first_ms = dropped->first_ms};
     struct bytes found_key, found;
     *ret = false;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_RANGES], &cursor, a->err);
+    enum status status = encode_range(a, &range);
     if (status)
+        return status;
+    if (store_cursor_open(&a->txn, a->state->tables[STATE_RANGES], &cursor, a->err))
         return error_wrap(a->err, "table ranges");
-    range = (struct dropped_range){.serial = serial, .first_ms = dropped->first_ms};
-    buffer_clear(key);
-    buffer_clear(row);
-    dropped_range_encode(&range, key, row);
-    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_LE, buffer_bytes(key), &found_key, &found, a->err);
+    status =
+        store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_LE, buffer_bytes(&a->state->key), &found_key, &found, a->err);
     bool is_there = !status && load_be64(found_key.data) == serial;
     if (is_there)
         status = dropped_range_decode(found_key, found, &range, a->err);
@@ -96,11 +110,8 @@ static enum status continue_range(struct apply *a, uint64_t serial, const struct
     range.at_least |= dropped->at_least;
     range.decided_ms = a->wall_ms;
     range.through_ms = decision->to_mark_ms;
-    buffer_clear(key);
-    buffer_clear(row);
-    dropped_range_encode(&range, key, row);
     *ret = true;
-    return apply_put(a, STATE_RANGES, buffer_bytes(key), buffer_bytes(row));
+    return put_range(a, &range);
 }
 
 static enum status publish_dropped(struct apply *a, uint64_t serial, const struct decided_range *dropped)
@@ -145,13 +156,7 @@ static enum status drop_range(struct apply *a, const struct job_spec *spec, stru
         .decided_ms = a->wall_ms,
         .through_ms = is_alone && is_continued(dropped->reason) ? decision->to_mark_ms : 0,
     };
-    struct buffer *key = &a->state->key, *row = &a->state->row;
-    buffer_clear(key);
-    buffer_clear(row);
-    dropped_range_encode(&range, key, row);
-    if (key->failed || row->failed)
-        return apply_buffer_failed(a, key->failed ? key : row, "a row of ranges");
-    status = apply_put(a, STATE_RANGES, buffer_bytes(key), buffer_bytes(row));
+    status = put_range(a, &range);
     return status ? status : publish_dropped(a, serial, dropped);
 }
 

@@ -623,9 +623,9 @@ static enum status switch_job(struct apply *a, const struct job_enable *command,
     if (!status)
         status = need_spec(a, job->row.serial, &spec);
     if (!status) {
-        bool was_enabled = spec.enabled;
+        job->spec.rules = spec.rules; /* they borrowed from the buffer that need_spec has filled again */
+        job->spec.enabled = spec.enabled;
         spec.enabled = command->enabled;
-        job->spec.enabled = was_enabled;
         status = settle_edit(a, &job->spec, &spec, &job->marks);
         if (!status)
             status = settle_strikes(a, job, &spec);

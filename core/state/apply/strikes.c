@@ -192,7 +192,8 @@ static enum status quarantine(struct apply *a, const struct strike *strike, cons
     buffer_init(&why, RUN_ERROR_MAX);
     strike_row_describe(strikes, &why);
     marks->flags |= MARKS_IS_QUARANTINED;
-    enum status status = count_job(a, strike, serial);
+    enum status status = why.failed == STATUS_NO_MEMORY ? apply_buffer_failed(a, &why, "the reason of a quarantine")
+                                                        : count_job(a, strike, serial);
     if (!status)
         status = disable_job(a, spec, marks, DISABLED_QUARANTINED);
     if (!status)
@@ -240,7 +241,10 @@ static enum status add_strike(struct apply *a, const struct strike *strike, stru
                                   .function = texts_one(strike->function),
                                   .nodes = buffer_bytes(&nodes),
                                   .crashes = buffer_bytes(&crashes)};
-    status = crashes.failed ? apply_buffer_failed(a, &crashes, "a row of strikes") : put_strikes(a, &key, &strikes);
+    if (crashes.failed || nodes.failed == STATUS_NO_MEMORY)
+        status = apply_buffer_failed(a, crashes.failed ? &crashes : &nodes, "a row of strikes");
+    else
+        status = put_strikes(a, &key, &strikes);
     if (!status && strike_row_quarantines(&strikes))
         status = quarantine(a, strike, &strikes, spec, marks);
     buffer_deinit(&crashes);

@@ -21,6 +21,13 @@ must_use enum status calls_follow_edit(struct apply *a, const struct job_spec *b
 must_use enum status queue_review(struct call_queue *q, const struct job_rules *rules);
 int64_t calls_interval_us(const struct job_rules *rules); /* between two calls of a group; 0: it has no rate */
 
+/* The wall clock of the command, which may have any value; limited so that sums with it do not overflow. */
+static inline int64_t calls_now_us(const struct apply *a)
+{
+    const int64_t most_ms = INT64_MAX / 4000;
+    return (a->wall_ms > most_ms ? most_ms : a->wall_ms < -most_ms ? -most_ms : a->wall_ms) * 1000;
+}
+
 /* --- state/apply/rounds/health.c --- */
 
 /* The job has so many failed calls now. `failure`: the run of the one that was added; NULL: there are fewer. */

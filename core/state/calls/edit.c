@@ -47,7 +47,7 @@ enum status calls_follow_edit(struct apply *a, const struct job_spec *before, co
 /* A lowered limit needs nothing: each start checks it. */
 static enum status review_group(struct call_queue *q, const char *name, int64_t interval_us)
 {
-    const int64_t latest_us = interval_us > 0 ? q->a->wall_ms * 1000 + interval_us : 0;
+    const int64_t latest_us = interval_us > 0 ? calls_now_us(q->a) + interval_us : 0;
     struct call_group group;
     const enum status status = group_load(q, name, &group);
     if (status || (group.turn_ms != 0 && group.ready_us <= latest_us))

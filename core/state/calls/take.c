@@ -44,7 +44,7 @@ static enum status start_call(struct taking *t, const struct call *call)
 
 static void count_for_rate(const struct taking *t, struct call_group *group)
 {
-    const int64_t now_us = t->q.a->wall_ms * 1000, interval_us = calls_interval_us(&t->spec.rules);
+    const int64_t now_us = calls_now_us(t->q.a), interval_us = calls_interval_us(&t->spec.rules);
     const int64_t from_us = now_us - group->ready_us <= RATE_SLACK_US ? group->ready_us : now_us;
     group->ready_us = interval_us > 0 ? from_us + interval_us : 0;
 }
@@ -55,7 +55,7 @@ static enum status start_first(struct taking *t, const char *name, struct call_g
     struct call_queue *q = &t->q;
     struct calls_key key;
     struct call call;
-    if (t->left <= 0 || group_is_full(q, name, group) || group->ready_us > q->a->wall_ms * 1000)
+    if (t->left <= 0 || group_is_full(q, name, group) || group->ready_us > calls_now_us(q->a))
         return STATUS_NOT_FOUND;
     enum status status = group_first(q, name, &key);
     if (!status)

@@ -65,6 +65,8 @@ static enum status next_host(struct job_of_copies *j, uint32_t *at)
     key_add_number(&from, 0, 1);
     enum status status = fleet_seek(&j->view, looks_at_all ? STATE_HOSTS : STATE_COPIES, &from,
                                     looks_at_all ? 0 : 1 + ID_SIZE, false, &next, j->a->err);
+    if (!status && next.key.size < 4)
+        return error_set(j->a->err, STATUS_CORRUPT, "the key of a host has %zu bytes", next.key.size);
     if (!status)
         *at = (uint32_t)key_number(next.key.bytes + next.key.size - 4, 4);
     return status;

@@ -168,7 +168,7 @@ static enum status select_named(struct rollout *r, const char *name)
 {
     struct host_row host;
     end_selection(r);
-    enum status status = state_find_host(&r->view, name, &host, r->a->err);
+    enum status status = name != NULL ? state_find_host(&r->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
     if (!status)
         status = load_host(r->a, host.serial, &host);
     if (status || !host_matches(&host, &r->plan))
