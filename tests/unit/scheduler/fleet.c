@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "load.h"
 #include "state/check.h"
 #include "state/hosts/match.h"
 #include "state/level.h"
@@ -168,7 +169,7 @@ void world_elect(struct world *w)
                                             .arg = w};
     scheduler_free(w->scheduler);
     OK(scheduler_new(&config, &w->scheduler, &failure));
-    READ(w, scheduler_load(w->scheduler, &view, &failure));
+    OK(load_with_faults(w->scheduler, w->f->state, &failure));
     scheduler_lead(w->scheduler, true);
     scheduler_follow_clock(w->scheduler, &(struct scheduler_clock){.feature_level = FEATURE_LEVEL});
 }

@@ -8,6 +8,8 @@
 
 #include <chronos/executor.h>
 
+#include "../state/faults.h"
+#include "load.h"
 #include "base/zoneinfo.h"
 #include "state/command_decode.h"
 #include "state/rows/members.h"
@@ -21,20 +23,6 @@ enum {
     CALLS_MAX = 4000,        /* calls of scheduler_run at one time; more means an endless loop */
     IDLE_CALLS_MAX = 400,    /* calls without a command: at most one long walk */
 };
-
-/* --- randomness --- */
-
-/* Maps take the seed of their hashes from the system, and the scheduler walks maps. So the system's randomness comes
- * from the seed of the newest simulation: the linker replaces random_bytes_secure by this function (--wrap). */
-void __wrap_random_bytes_secure(void *out, size_t size);
-static struct random system_random;
-
-void __wrap_random_bytes_secure(void *out, size_t size)
-{
-    uint8_t *bytes = out;
-    for (size_t i = 0; i < size; i++)
-        bytes[i] = (uint8_t)random_next(&system_random);
-}
 
 /* --- creation --- */
 
@@ -52,10 +40,7 @@ static const struct plugin_component *backend(void)
 
 static void load(struct sim *sim, struct scheduler *scheduler)
 {
-    struct state_view view;
-    OK(state_view_begin(sim->state, &view, &failure));
-    OK(scheduler_load(scheduler, &view, &failure));
-    state_view_end(&view);
+    OK(load_with_faults(scheduler, sim->state, &failure));
 }
 
 static struct scheduler *new_leader(struct sim *sim)
@@ -111,7 +96,7 @@ struct sim *sim_new(uint64_t seed)
     struct sim *sim = calloc(1, sizeof *sim);
     assert_non_null(sim);
     random_seed(&sim->random, seed);
-    random_seed(&system_random, seed);
+    faults_map_seed = seed;
     id_source_init(&sim->ids, seed | 1);
     map_init(&sim->runs_by_id);
     heap_init(&sim->events);

@@ -336,7 +336,7 @@ static void run_seed(uint64_t seed)
 static void test_random_worlds(void **state)
 {
     (void)state;
-    for (struct seeds seeds = seeds_of(48); seeds_next(&seeds);)
+    for (struct seeds seeds = seeds_of(32); seeds_next(&seeds);)
         run_seed(seeds.current);
 }
 

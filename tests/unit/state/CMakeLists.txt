@@ -8,6 +8,14 @@ add_library(chronos_state_check STATIC state_check.c rounds_check.c copies_check
 target_include_directories(chronos_state_check PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(chronos_state_check PRIVATE chronos_flags PUBLIC chronos_state)
 
+# Faults in each entry that a test applies (faults.h).
+add_library(chronos_state_faults OBJECT faults.c)
+target_link_libraries(chronos_state_faults PRIVATE chronos_flags PUBLIC chronos_state)
+foreach(function state_apply state_check state_changes_add malloc calloc realloc buffer_clear map_init
+    store_get store_put store_delete store_delete_range store_cursor_open store_cursor_move store_commit)
+  target_link_options(chronos_state_faults INTERFACE -Wl,--wrap=${function})
+endforeach()
+
 # Tests of the state machine run on both real backends.
 if(TARGET storage_lmdb AND TARGET storage_sqlite)
   foreach(path store random check snapshot/snapshot
@@ -16,12 +24,12 @@ if(TARGET storage_lmdb AND TARGET storage_sqlite)
       apply/calls apply/trends apply/unusual)
     get_filename_component(test ${path} NAME)
     string(REGEX REPLACE "${test}$" "test_${test}.c" source ${path})
-    chronos_unit_test(state_${test} SOURCES ${source} fixture.c USES chronos_state chronos_state_check)
+    chronos_unit_test(state_${test} SOURCES ${source} fixture.c USES chronos_state_faults chronos_state_check)
     target_compile_definitions(test_state_${test} PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
     add_dependencies(test_state_${test} storage_lmdb storage_sqlite)
   endforeach()
   chronos_unit_test(state_pipelines SOURCES pipelines/test_pipelines.c pipelines/test_resumes.c pipelines/pipeline.c fixture.c
-    USES chronos_state chronos_state_check)
+    USES chronos_state_faults chronos_state_check)
   target_compile_definitions(test_state_pipelines PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
   add_dependencies(test_state_pipelines storage_lmdb storage_sqlite)
   # In this history the loss of a node quarantines a notifier that has several open runs.
