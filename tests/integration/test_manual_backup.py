@@ -1,4 +1,4 @@
-# ctest: once release timeout=900
+# ctest: once release long timeout=900
 """The procedures for backup and restore in docs/operation, with the pages' own commands (manual.py)."""
 import re
 import time

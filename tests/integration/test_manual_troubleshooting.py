@@ -1,4 +1,4 @@
-# ctest: once release timeout=900
+# ctest: once release long timeout=900
 """The procedures of docs/operation/troubleshooting.md and the pages that it leads to, with their own commands (manual.py)."""
 import os
 import re
