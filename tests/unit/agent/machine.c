@@ -15,6 +15,7 @@ struct simulated machine;
 static struct buffer durable; /* the records at their last sync */
 static jmp_buf killed;
 static bool is_in_turn;
+static bool is_in_keeper; /* and not in the code that simulates its surroundings */
 static struct error err;
 
 static const char *records_path(void)
@@ -28,6 +29,56 @@ static void maybe_kill(void)
 {
     if (is_in_turn && machine.kill_in > 0 && --machine.kill_in == 0)
         longjmp(killed, 1);
+}
+
+static bool fails(int error)
+{
+    if (!is_in_keeper || machine.fail_in == 0 || --machine.fail_in > 0)
+        return false;
+    errno = error;
+    return true;
+}
+
+/* The linker sends the calls of the function through this one (--wrap). */
+#define MAY_FAIL(type, name, parameters, arguments, error, failure)                                                    \
+    type __real_##name parameters;                                                                                     \
+    type __wrap_##name parameters;                                                                                     \
+    type __wrap_##name parameters                                                                                      \
+    {                                                                                                                  \
+        return fails(error) ? failure : __real_##name arguments;                                                       \
+    }
+MAY_FAIL(void *, malloc, (size_t size), (size), ENOMEM, NULL)
+MAY_FAIL(void *, calloc, (size_t count, size_t size), (count, size), ENOMEM, NULL)
+MAY_FAIL(void *, realloc, (void *old, size_t size), (old, size), ENOMEM, NULL)
+MAY_FAIL(ssize_t, write, (int fd, const void *data, size_t size), (fd, data, size), ENOSPC, -1)
+MAY_FAIL(ssize_t, pwrite, (int fd, const void *data, size_t size, off_t at), (fd, data, size, at), ENOSPC, -1)
+
+/* Without O_CREAT the caller passes no mode. */
+int __real_openat(int folder, const char *path, int flags, ...);
+static int open_or_fail(int folder, const char *path, int flags, va_list more)
+{
+    const mode_t mode = (flags & O_CREAT) != 0 ? va_arg(more, mode_t) : 0;
+    return fails(EMFILE) ? -1 : __real_openat(folder, path, flags, mode);
+}
+
+int __wrap_openat(int folder, const char *path, int flags, ...);
+int __wrap_openat(int folder, const char *path, int flags, ...)
+{
+    va_list more;
+    va_start(more, flags);
+    const int fd = open_or_fail(folder, path, flags, more);
+    va_end(more);
+    return fd;
+}
+
+int __wrap_open(const char *path, int flags, ...);
+int __wrap_open(const char *path, int flags, ...)
+{
+    va_list more;
+    va_start(more, flags);
+    const int fd = open_or_fail(AT_FDCWD, path, flags, more);
+    va_end(more);
+    return fd;
 }
 
 int __wrap_fsync(int fd);
@@ -47,8 +98,11 @@ int __wrap_fdatasync(int fd)
         return -1;
     machine.syncs++;
     buffer_clear(&durable);
+    const bool was_in_keeper = is_in_keeper;
+    is_in_keeper = false;
     if (!machine.forgets_disk)
         assert_int_equal(file_read(records_path(), &durable, &err), STATUS_OK);
+    is_in_keeper = was_in_keeper;
     maybe_kill();
     return 0;
 }
@@ -87,21 +141,27 @@ struct job_copy job_of(uint32_t job, const char *schedule)
                              .assignment = {.job_id = job_id(job), .executor = "shell"}};
 }
 
+void send_message(const struct link_message *message)
+{
+    is_in_keeper = true;
+    (void)copies_take(machine.copies, message);
+    is_in_keeper = false;
+}
+
 void send_job(const struct job_copy *copy)
 {
     struct buffer encoded;
     buffer_init(&encoded, JOB_COPY_MAX);
     job_copy_encode(copy, &encoded);
-    (void)copies_take(machine.copies, &(struct link_message){.type = LINK_JOB,
-                                                             .order = {.job = copy->spec.id,
-                                                                       .stamp = copy->spec.version,
-                                                                       .copy = buffer_bytes(&encoded)}});
+    send_message(&(struct link_message){
+        .type = LINK_JOB,
+        .order = {.job = copy->spec.id, .stamp = copy->spec.version, .copy = buffer_bytes(&encoded)}});
     buffer_deinit(&encoded);
 }
 
 void send_order(enum link_type type, uint32_t job)
 {
-    (void)copies_take(machine.copies, &(struct link_message){.type = type, .order = {.job = job_id(job)}});
+    send_message(&(struct link_message){.type = type, .order = {.job = job_id(job)}});
     turn();
 }
 
@@ -167,6 +227,9 @@ static enum status launch(void *arg, struct supervisor_slot slot, const struct r
 {
     (void)arg;
     maybe_kill();
+    if (fails(EAGAIN))
+        return error_set_errno(failure, STATUS_IO, errno, "start the supervisor");
+    is_in_keeper = false;
     assert_true(machine.started_count < NOTED_MAX);
     struct started *started = &machine.started[machine.started_count++];
     struct command_run *run = &machine.running[machine.running_count++];
@@ -187,6 +250,7 @@ static enum status launch(void *arg, struct supervisor_slot slot, const struct r
         machine.most_running = machine.running_count;
     maybe_kill();
     *ret_watch = supervisor_watch(slot);
+    is_in_keeper = true;
     return STATUS_OK;
 }
 
@@ -225,6 +289,8 @@ static void receive(void *arg, enum link_type type, const void *body)
     (void)arg;
     if (type == LINK_COPY)
         machine.told = *(const struct link_copy *)body;
+    if (type == LINK_PIECE)
+        machine.piece = *(const struct link_piece *)body;
     if (type == LINK_OUTPUT)
         machine.output_received += ((const struct link_output *)body)->data.size;
     if (type == LINK_RANGE)
@@ -265,8 +331,7 @@ static bool acknowledge(void)
 {
     const bool has_any = machine.is_linked && !machine.withholds_acks && machine.acknowledged < machine.heard_count;
     while (has_any && machine.acknowledged < machine.heard_count)
-        (void)copies_take(machine.copies,
-                          &(struct link_message){.type = LINK_ACK, .ack = machine.heard[machine.acknowledged++].name});
+        send_message(&(struct link_message){.type = LINK_ACK, .ack = machine.heard[machine.acknowledged++].name});
     return has_any;
 }
 
@@ -312,7 +377,13 @@ static void open_copies(void)
                                      .launch = launch,
                                      .can_send = can_send,
                                      .send = receive};
-    assert_int_equal(copies_open(&host, &machine.copies, &err), STATUS_OK);
+    const uint32_t fail_in = machine.fail_in;
+    is_in_keeper = true;
+    enum status status = copies_open(&host, &machine.copies, &err);
+    is_in_keeper = false;
+    if (status != STATUS_OK && fail_in > 0 && machine.fail_in == 0) /* the service manager starts the agent again */
+        status = copies_open(&host, &machine.copies, &err);
+    assert_int_equal(status, STATUS_OK);
     set_link(machine.is_linked);
 }
 
@@ -369,14 +440,14 @@ static bool work(int64_t *ret_next_ms)
     const uint32_t count = copies_pollfds(machine.copies, fds);
     assert_true(poll(fds, count, 0) >= 0);
     if (setjmp(killed) != 0) {
-        is_in_turn = false;
+        is_in_turn = is_in_keeper = false;
         restart(0);
         return false;
     }
-    is_in_turn = true;
+    is_in_turn = is_in_keeper = true;
     copies_handle(machine.copies, fds, count);
     *ret_next_ms = copies_work(machine.copies);
-    is_in_turn = false;
+    is_in_turn = is_in_keeper = false;
     return true;
 }
 

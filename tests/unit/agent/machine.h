@@ -56,12 +56,14 @@ extern struct simulated {
     enum run_status (*outcome_of)(const struct started *run); /* NULL: success */
     const char *zone;                                         /* whose rules each zone name has; NULL: its own */
     uint32_t kill_in; /* the keeper is killed at this sync or launch from now; 0: never */
+    uint32_t fail_in; /* this allocation, write or open of the keeper from now fails; 0: none */
     /* What has happened: */
     struct started started[NOTED_MAX];
     struct heard heard[NOTED_MAX];
     uint32_t started_count, heard_count, acknowledged, syncs, most_running, most_unacknowledged;
     uint64_t output_received;
-    struct link_copy told; /* the last COPY */
+    struct link_copy told;   /* the last COPY */
+    struct link_piece piece; /* the last PIECE, without its data */
     struct command_run running[COPIES_RUNNING_MAX];
     uint32_t running_count;
 } machine;
@@ -72,6 +74,7 @@ int machine_tear_down(void **state);
 
 struct id job_id(uint32_t job);
 struct job_copy job_of(uint32_t job, const char *schedule); /* allows overlaps; execute_one; from now on */
+void send_message(const struct link_message *message);
 void send_job(const struct job_copy *copy);
 void send_order(enum link_type type, uint32_t job);
 

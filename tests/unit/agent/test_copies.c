@@ -1,11 +1,15 @@
 /* What the keeper decides alone, with a controlled clock. */
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/file.h"
 #include "../seeds.h"
+#include "base/file.h"
+#include "base/json.h"
+#include "base/logging.h"
 #include "machine.h"
+#include "state/results/report.h"
 
 #define EACH_MINUTE "* * * * *"
 #define AT(minutes) (START + (minutes)*MINUTE)
@@ -127,6 +131,30 @@ static void test_a_missing_zone_and_new_zone_data(void **state)
     assert_int_equal(starts_of(1, START + 11 * HOUR) + starts_of(1, START + DAY + 10 * HOUR), 2);
 }
 
+static void test_calendars_follow_new_zone_data_and_survive_its_loss(void **state)
+{
+    static const char only[] = "{\"timezone\":\"Europe/Berlin\",\"days\":[\"2027-01-01\",\"2027-01-02\"]}",
+                      exclude[] = "{\"timezone\":\"Europe/Berlin\",\"days\":[\"2027-01-02\"]}";
+    struct job_copy copy = job_of(1, "30 23 * * *");
+    struct buffer calendars;
+    (void)state;
+    buffer_init(&calendars, 400);
+    job_copy_add_calendar(&calendars, true, (struct bytes){only, sizeof only - 1});
+    job_copy_add_calendar(&calendars, false, (struct bytes){exclude, sizeof exclude - 1});
+    copy.calendars = buffer_bytes(&calendars);
+    put(copy); /* 23:30 UTC is on the next day in Berlin, and on the same day in London */
+    machine.zone = "Europe/London";
+    pass(2 * HOUR);
+    machine.zone = "No/Such";
+    pass(3 * DAY);
+    assert_true(machine.started_count == 1 && starts_of(1, START + 23 * HOUR + 30 * MINUTE) == 1);
+    job_copy_add_calendar(&calendars, false, (struct bytes){"{", 1});
+    copy.calendars = buffer_bytes(&calendars);
+    put(copy);
+    assert_int_equal(machine.told.stage, LINK_COPY_FAILED);
+    buffer_deinit(&calendars);
+}
+
 static void test_an_edit_catches_nothing_up(void **state)
 {
     struct job_copy edited = job_of(1, EACH_MINUTE);
@@ -167,6 +195,23 @@ static void test_reboot_runs_once_in_each_later_boot(void **state)
     pass(MINUTE);
     assert_int_equal(machine.started_count, 1);
     assert_ended(1, AT(3) + 1, RUN_SUCCESS, REASON_NONE);
+}
+
+static void test_reboot_runs_only_if_the_job_is_enabled_and_in_its_bounds(void **state)
+{
+    struct job_copy copies[4];
+    (void)state;
+    for (uint32_t job = 0; job < 4; job++)
+        copies[job] = job_of(job, "@reboot");
+    copies[0].spec.enabled = false;
+    copies[1].spec.rules.start_ms = AT(2);
+    copies[2].spec.rules.end_ms = AT(1);
+    copies[3].spec.rules.end_ms = AT(2);
+    for (uint32_t job = 0; job < 4; job++)
+        put(copies[job]);
+    reboot(MINUTE, NULL);
+    pass(5 * MINUTE);
+    assert_true(machine.started_count == 1 && machine.started[0].job == 3);
 }
 
 /* --- adopted lines --- */
@@ -632,6 +677,175 @@ static void test_damaged_files(void **state)
     assert_int_equal(machine.started_count, 3);
 }
 
+/* --- other orders, and the status --- */
+
+static void cancel_run(uint32_t job, int64_t due_ms, enum reason reason)
+{
+    const struct id id = job_id(job);
+    send_message(&(struct link_message){.type = LINK_CANCEL, .cancel = {{due_run_id(&id, due_ms), 1}, reason}});
+    turn();
+}
+
+static void test_a_cancel_ends_only_its_run_and_a_lost_lease_none(void **state)
+{
+    struct job_copy copy = job_of(1, EACH_MINUTE);
+    (void)state;
+    copy.spec.concurrency = CONCURRENCY_QUEUE_ALL;
+    copy.spec.retry.max_attempts = 3;
+    machine.duration_ms = HOUR;
+    put(copy);
+    pass(3 * MINUTE + SECOND); /* one runs, and two wait */
+    cancel_run(1, AT(1), REASON_NODE_LOSS);
+    cancel_run(2, AT(1), REASON_USER);
+    assert_true(machine.running_count == 1 && machine.heard_count == 0);
+    cancel_run(1, AT(2), REASON_NONE);
+    assert_ended(1, AT(2), RUN_CANCELLED, REASON_USER);
+    cancel_run(1, AT(1), REASON_COUNT); /* a reason of a newer version */
+    pass(SECOND);
+    assert_ended(1, AT(1), RUN_CANCELLED, REASON_USER);
+    assert_true(starts_of(1, AT(1)) == 1 && starts_of(1, AT(2)) == 0 && starts_of(1, AT(3)) == 1);
+}
+
+static struct link_piece ask(uint32_t job, uint32_t offset)
+{
+    send_message(&(struct link_message){.type = LINK_ASK, .piece = {.job = job_id(job), .offset = offset}});
+    return machine.piece;
+}
+
+static void test_the_document_of_a_job_comes_in_pieces(void **state)
+{
+    enum { HEAD_SIZE = 9 }; /* the anchor, and whether the job is enabled */
+    static char document[LINK_PIECE_MAX + 100];
+    struct job_copy copy = job_of(1, EACH_MINUTE);
+    (void)state;
+    memset(document, ' ', sizeof document);
+    copy.document = (struct bytes){document, sizeof document};
+    put(copy);
+    const struct link_piece first = ask(1, 0), last = ask(1, LINK_PIECE_MAX), behind = ask(1, UINT32_MAX);
+    assert_true(first.size == HEAD_SIZE + sizeof document && first.data.size == LINK_PIECE_MAX);
+    assert_true(last.offset == LINK_PIECE_MAX && last.data.size == HEAD_SIZE + 100);
+    assert_memory_equal(first.digest, last.digest, LINK_DIGEST_SIZE);
+    assert_true(behind.offset == first.size && behind.data.size == 0);
+    assert_int_equal(ask(2, 0).size, 0);
+    send_order(LINK_DROP, 1);
+    assert_int_equal(ask(1, 0).size, 0);
+}
+
+static void test_wrong_orders_leave_other_jobs_running(void **state)
+{
+    const struct job_copy other = job_of(3, EACH_MINUTE);
+    struct buffer encoded;
+    (void)state;
+    put(job_of(1, EACH_MINUTE));
+    send_order(LINK_KEEP, 2);
+    send_order(LINK_FORGET, 2);
+    send_order(LINK_FORGET, 1); /* it is not dropped */
+    send_order(LINK_DROP, 2);
+    assert_int_equal(machine.told.stage, LINK_COPY_DROPPED);
+    buffer_init(&encoded, JOB_COPY_MAX);
+    job_copy_encode(&other, &encoded);
+    for (uint32_t job = 1; job <= 2; job++) {
+        for (size_t size = encoded.size / 2; size <= encoded.size; size += (encoded.size + 1) / 2) {
+            machine.told.stage = LINK_COPY_ACTIVE;
+            send_message(
+                &(struct link_message){.type = LINK_JOB, .order = {job_id(job), 7, {encoded.data, size}, false}});
+            turn();
+            assert_true(machine.told.stage == LINK_COPY_FAILED && machine.told.stamp == 7);
+        }
+    }
+    buffer_deinit(&encoded);
+    pass(MINUTE);
+    assert_true(copies_count(machine.copies) == 1 && machine.started_count == 1 && starts_of(1, AT(1)) == 1);
+}
+
+static void assert_status_has(const char *part)
+{
+    struct buffer text;
+    buffer_init(&text, 1 << 16);
+    struct json_writer writer = json_writer_on(&text);
+    json_object_begin(&writer);
+    copies_describe(machine.copies, &writer);
+    json_object_end(&writer);
+    if (strstr(text.data, part) == NULL)
+        fail_msg("%s lacks %s", text.data, part);
+    buffer_deinit(&text);
+}
+
+static void test_the_status_has_runs_backlog_and_problems(void **state)
+{
+    struct job_copy copy = job_of(1, EACH_MINUTE), broken = job_of(2, EACH_MINUTE);
+    (void)state;
+    copy.spec.concurrency = CONCURRENCY_QUEUE_ALL;
+    strcpy(broken.spec.timezone, "No/Such");
+    put(copy);
+    put(broken);
+    set_link(false);
+    pass(2 * MINUTE + SECOND);
+    machine.duration_ms = HOUR;
+    pass(2 * MINUTE);
+    assert_status_has("\"stage\":\"failed\",\"message\":\"\\\"No/Such\\\" is not a known time zone");
+    assert_status_has("\"running\":1,\"waiting\":1,\"backlog\":2}");
+    machine.sync_fails = true;
+    pass(2 * MINUTE);
+    assert_status_has("cannot write copies/records");
+    machine.sync_fails = false;
+    pass(MINUTE);
+    reboot(-HOUR, NULL);
+    turn();
+    assert_status_has("waits up to 10 minutes for NTP");
+}
+
+/* --- each failure --- */
+
+/* A job with a retry and output runs with a link and without, is edited, and is dropped; the keeper restarts. */
+static void play_a_short_life(void)
+{
+    struct job_copy copy = job_of(1, EACH_MINUTE);
+    copy.spec.retry = (struct job_retry){2, SECOND, SECOND, 1000, 0};
+    machine.outcome_of = fails_each_third;
+    machine.output_bytes = 100;
+    machine.duration_ms = 5 * SECOND;
+    put(copy);
+    pass(MINUTE + 10 * SECOND);
+    set_link(false);
+    pass(2 * MINUTE - 8 * SECOND);
+    restart(SECOND);
+    pass(20 * SECOND);
+    set_link(true);
+    copy.spec.version++;
+    put(copy);
+    pass(MINUTE);
+    send_order(LINK_DROP, 1);
+    send_order(LINK_FORGET, 1);
+}
+
+static void assert_no_attempt_started_twice(void)
+{
+    for (const struct started *a = machine.started; a < machine.started + machine.started_count; a++)
+        for (const struct started *b = machine.started; b < a; b++)
+            assert_false(a->job == b->job && a->due_ms == b->due_ms && a->attempt == b->attempt);
+}
+
+static void test_after_any_one_failure_nothing_starts_twice_and_the_job_can_run(void **state)
+{
+    const int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    uint32_t failures = 0;
+    for (bool has_failed = true; has_failed; failures++) {
+        machine.fail_in = failures + 1;
+        log_setup(LOG_LEVEL_ERROR, LOG_FORMAT_TEXT, nowhere); /* most of these failures are logged */
+        play_a_short_life();
+        has_failed = machine.fail_in == 0;
+        machine.fail_in = 0;
+        put(job_of(1, EACH_MINUTE));
+        pass(AT(6) + 10 * SECOND - machine.wall_ms);
+        assert_no_attempt_started_twice();
+        if (starts_of(1, AT(5)) != 1 || heard_of(1, AT(5)) == NULL)
+            fail_msg("the job does not run after failure %u", failures + 1);
+        assert_true(machine_tear_down(state) == 0 && machine_set_up(state) == 0);
+    }
+    assert_true(failures > 50 && close(nowhere) == 0);
+}
+
 /* --- random faults --- */
 
 static void do_a_random_thing(struct random *random, bool steps_back)
@@ -736,9 +950,11 @@ int main(void)
         TEST(test_missed_run_policies_after_a_suspend),
         TEST(test_pauses_calendars_and_drain_skip_with_their_reason),
         TEST(test_a_missing_zone_and_new_zone_data),
+        TEST(test_calendars_follow_new_zone_data_and_survive_its_loss),
         TEST(test_an_edit_catches_nothing_up),
         TEST(test_spread_and_jitter_survive_a_reboot),
         TEST(test_reboot_runs_once_in_each_later_boot),
+        TEST(test_reboot_runs_only_if_the_job_is_enabled_and_in_its_bounds),
         TEST(test_an_adopted_line_runs_five_minutes_late_and_misses_older_times),
         TEST(test_an_adopted_line_ignores_the_times_before_the_boot),
         TEST(test_a_late_line_runs_no_time_that_cron_may_have_run),
@@ -762,6 +978,11 @@ int main(void)
         TEST(test_a_drop_tells_the_last_due_time_and_erases_the_job),
         TEST(test_a_drop_is_confirmed_when_no_run_could_overlap),
         TEST(test_damaged_files),
+        TEST(test_a_cancel_ends_only_its_run_and_a_lost_lease_none),
+        TEST(test_the_document_of_a_job_comes_in_pieces),
+        TEST(test_wrong_orders_leave_other_jobs_running),
+        TEST(test_the_status_has_runs_backlog_and_problems),
+        TEST(test_after_any_one_failure_nothing_starts_twice_and_the_job_can_run),
         TEST(test_each_due_time_starts_once_or_has_a_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,11 +13,41 @@
 #include <unistd.h>
 
 #include "agent/journal.h"
+#include "base/codec.h"
 #include "base/file.h"
 
 static char folder[64], path[128], copy[128];
 static struct journal journal;
 static struct error err;
+
+/* The linker sends writes, syncs and allocations through here (--wrap). */
+static uint32_t fail_in; /* this one from now fails; 0: none */
+
+static bool fails(int error)
+{
+    if (fail_in == 0 || --fail_in > 0)
+        return false;
+    errno = error;
+    return true;
+}
+
+__typeof__(pwrite) __real_pwrite, __wrap_pwrite;
+ssize_t __wrap_pwrite(int fd, const void *data, size_t size, off_t at)
+{
+    return fails(ENOSPC) ? -1 : __real_pwrite(fd, data, size, at);
+}
+
+__typeof__(fdatasync) __wrap_fdatasync;
+int __wrap_fdatasync(int fd)
+{
+    return fd < 0 || fails(EIO) ? -1 : 0;
+}
+
+__typeof__(realloc) __real_realloc, __wrap_realloc;
+void *__wrap_realloc(void *old, size_t size)
+{
+    return fails(ENOMEM) ? NULL : __real_realloc(old, size);
+}
 
 static int set_up(void **state)
 {
@@ -157,6 +188,60 @@ static void a_restored_copy_gets_a_new_id(void **state)
     assert_int_equal(find(1), -1);
 }
 
+static void after_any_one_failure_it_has_what_it_confirmed(void **state)
+{
+    (void)state;
+    bool has_failed = true;
+    for (uint32_t attempt = 1; has_failed; attempt++) {
+        const struct journal_record record = record_of(attempt, true);
+        const bool pauses = !journal.is_paused;
+        int index;
+        fail_in = attempt;
+        const bool is_added = journal_add(&journal, &record, &index, &err) == STATUS_OK;
+        const bool is_set = journal_set_paused(&journal, pauses, &err) == STATUS_OK;
+        has_failed = fail_in == 0;
+        fail_in = 0;
+        assert_true(has_failed || (is_added && is_set));
+        assert_true((find(attempt) >= 0) == is_added && (journal.is_paused == pauses) == is_set);
+        (void)reopen();
+        assert_true((find(attempt) >= 0) == is_added && (!is_set || journal.is_paused == pauses));
+    }
+}
+
+/* Otherwise the cluster would take the journal for complete, and start a lost attempt again. */
+static void a_renewal_that_fails_never_leaves_the_old_id(void **state)
+{
+    (void)state;
+    static const uint32_t failures[] = {1, 2, 4, 5, JOURNAL_RECORDS + 4}; /* the header, its sync, a block, the sync */
+    (void)add(1, true);
+    for (size_t i = 0; i < sizeof failures / sizeof *failures; i++) {
+        const struct id before = journal.id;
+        const off_t block = (add(2, true) + 1) * JOURNAL_BLOCK_SIZE;
+        tear(block + 8, block + JOURNAL_BLOCK_SIZE);
+        journal_close(&journal);
+        fail_in = failures[i];
+        assert_int_not_equal(journal_open(path, &journal, &err), STATUS_OK);
+        assert_int_equal(journal_open(path, &journal, &err), STATUS_OK);
+        assert_true(id_compare(&before, &journal.id) != 0 && find(1) == 0);
+    }
+}
+
+static void a_newer_journal_and_a_symbolic_link_are_refused(void **state)
+{
+    (void)state;
+    uint8_t header[JOURNAL_BLOCK_SIZE];
+    assert_int_equal(pread(journal.fd, header, sizeof header, 0), sizeof header);
+    store_le32(header + 4, 2);
+    store_le32(header + sizeof header - 4, crc32c(0, header, sizeof header - 4));
+    assert_int_equal(pwrite(journal.fd, header, sizeof header, 0), sizeof header);
+    journal_close(&journal);
+    assert_int_equal(journal_open(path, &journal, &err), STATUS_CORRUPT);
+    assert_non_null(strstr(err.message, "a newer version"));
+    assert_int_equal(symlink(path, copy), 0);
+    assert_int_equal(journal_open(copy, &journal, &err), STATUS_IO);
+    assert_int_equal(unlink(copy), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -166,6 +251,9 @@ int main(void)
         TEST(a_torn_write_gives_a_new_id_and_keeps_other_records),
         TEST(a_cut_or_deleted_journal_gets_a_new_id),
         TEST(a_restored_copy_gets_a_new_id),
+        TEST(after_any_one_failure_it_has_what_it_confirmed),
+        TEST(a_renewal_that_fails_never_leaves_the_old_id),
+        TEST(a_newer_journal_and_a_symbolic_link_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
