@@ -155,8 +155,10 @@ static void forget_unwanted(struct scheduler *s)
         if (flight == NULL)
             flight = flight_begin(s, COMMAND_FOLLOW);
         memcpy(item.bytes, event->key.bytes, sizeof event->key.bytes);
-        if (flight == NULL || !flight_add(flight, (union flight_item){.execution = item}))
+        if (flight == NULL || !flight_add(flight, (union flight_item){.execution = item})) {
+            s->events_ms = INT64_MIN; /* as soon as a command can be begun */
             break;
+        }
         event->in_flight = true;
         keys[count++] = event->key;
     }
