@@ -3,7 +3,7 @@ if(NOT TARGET abi_fixtures)
 endif()
 
 # One leader and its nodes in one thread: real scheduler and state machine, simulated time and faults.
-add_library(chronos_scheduler_sim STATIC EXCLUDE_FROM_ALL sim.c load.c model.c rules.c allowed.c extras.c)
+add_library(chronos_scheduler_sim STATIC EXCLUDE_FROM_ALL sim.c leader.c model.c rules.c allowed.c extras.c)
 target_include_directories(chronos_scheduler_sim PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_compile_definitions(chronos_scheduler_sim PRIVATE ABI_FIXTURE_DIR="${ABI_FIXTURE_DIR}")
 target_link_libraries(chronos_scheduler_sim PRIVATE chronos_flags
@@ -18,12 +18,14 @@ chronos_unit_test(scheduler_pauses SOURCES test_pauses.c ../state/fixture.c USES
 target_compile_definitions(test_scheduler_pauses PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
 add_dependencies(test_scheduler_pauses storage_lmdb storage_sqlite)
 
+chronos_unit_test(scheduler_pause_table SOURCES test_pause_table.c USES chronos_scheduler chronos_state_faults)
+
 chronos_unit_test(scheduler_deadlines SOURCES test_deadlines.c ../state/pipelines/pipeline.c ../state/fixture.c
   USES chronos_scheduler chronos_state_check chronos_state_faults)
 target_compile_definitions(test_scheduler_deadlines PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
 add_dependencies(test_scheduler_deadlines storage_lmdb storage_sqlite)
 
-add_library(chronos_scheduler_fleet STATIC EXCLUDE_FROM_ALL fleet.c load.c host_cases.c report_cases.c copy_cases.c ../state/fixture.c)
+add_library(chronos_scheduler_fleet STATIC EXCLUDE_FROM_ALL fleet.c leader.c host_cases.c report_cases.c copy_cases.c ../state/fixture.c)
 target_compile_definitions(chronos_scheduler_fleet PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
 target_compile_options(chronos_scheduler_fleet PRIVATE -O0 -g1 -Wno-cpp) # as the tests themselves
 target_link_libraries(chronos_scheduler_fleet PRIVATE chronos_flags

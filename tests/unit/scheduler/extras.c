@@ -111,13 +111,16 @@ void sim_each(void (*scenario)(struct sim *sim, enum sim_trouble trouble))
 {
     static const char *const names[TROUBLE_COUNT] = {
         "no trouble",         "a new leader before", "a new leader at",     "a new leader without the last entries",
-        "a new leader after", "a clock set back",    "a clock set forward",
+        "a new leader after", "a clock set back",    "a clock set forward", "one command in flight",
     };
     for (int trouble = 0; trouble < TROUBLE_COUNT; trouble++) {
         struct sim *sim = sim_new(30 + (uint64_t)trouble);
         (void)fprintf(stderr, "%s\r", names[trouble]);
         sim->level_2 = true;
         sim->delay_ms = 5;
+        sim->has_one_flight = trouble == TROUBLE_ONE_FLIGHT;
+        if (sim->has_one_flight)
+            sim_rebuild(sim, false, false);
         sim_node_up(sim, "n1", 64, NULL);
         scenario(sim, (enum sim_trouble)trouble);
         sim_check_settled(sim);

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "load.h"
+#include "leader.h"
 #include "state/check.h"
 #include "state/hosts/match.h"
 #include "state/level.h"
@@ -171,6 +171,8 @@ void world_elect(struct world *w)
     OK(scheduler_new(&config, &w->scheduler, &failure));
     OK(load_with_faults(w->scheduler, w->f->state, &failure));
     scheduler_lead(w->scheduler, true);
+    if (w->has_one_flight)
+        (void)leave_one_flight(w->scheduler);
     scheduler_follow_clock(w->scheduler, &(struct scheduler_clock){.feature_level = FEATURE_LEVEL});
 }
 

@@ -38,6 +38,7 @@ struct world {
     uint32_t lost_percent; /* of the leader's commands */
     uint64_t row_bytes;    /* at the newest check */
     bool is_too_large_to_check;
+    bool has_one_flight; /* leaders from the next world_elect on: see leave_one_flight */
     struct random random;
 };
 

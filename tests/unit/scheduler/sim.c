@@ -9,7 +9,7 @@
 #include <chronos/executor.h>
 
 #include "../state/faults.h"
-#include "load.h"
+#include "leader.h"
 #include "base/zoneinfo.h"
 #include "state/command_decode.h"
 #include "state/rows/members.h"
@@ -733,6 +733,7 @@ void sim_rebuild(struct sim *sim, bool ghosts, bool lost)
         scheduler_free(sim->scheduler);
         sim->scheduler = new_leader(sim);
     }
+    sim->blocked_flights = sim->has_one_flight ? leave_one_flight(sim->scheduler) : 0;
     sim->leadership++;
     sim->poke = true;
 }
@@ -762,7 +763,7 @@ static void compare_stats(const struct sim *sim, const struct scheduler *other)
     if (!has_delayed_turn(sim))
         assert_int_equal(mine.ready + mine.backoff, theirs.ready + theirs.backoff);
     assert_int_equal(mine.running, theirs.running);
-    assert_int_equal(mine.decisions_in_flight, 0);
+    assert_int_equal(mine.decisions_in_flight, sim->blocked_flights);
     uint32_t running = 0;
     for (uint32_t i = 0; i < sim->run_count; i++)
         running += sim->runs[i]->status == RUN_PENDING &&

@@ -163,7 +163,7 @@ struct sim {
     struct heap events;
     uint64_t event_order;
     int64_t log_tail_ms; /* when the newest entry in flight is applied */
-    uint32_t entries_on_way, leadership;
+    uint32_t entries_on_way, blocked_flights, leadership;
     int64_t hold_until_ms; /* after a refusal, the leader waits until then */
     bool poke;
 
@@ -174,6 +174,7 @@ struct sim {
     enum status refuse; /* refuses every proposal of the scheduler with this status; OK: accepts them */
     uint32_t refuse_percent;
     uint32_t lost_percent;               /* of the scheduler's entries: accepted, then reported as lost */
+    bool has_one_flight;                 /* leaders from the next sim_rebuild on: see leave_one_flight */
     bool no_slots;                       /* as if the disk were critical: no slots are decided */
     int64_t start_delay_ms, duration_ms; /* of attempts */
     const char *slow_node;               /* attempts take an hour on this node; NULL: none */
@@ -251,7 +252,8 @@ void sim_check_settled(struct sim *sim);
 void sim_check_state(struct sim *sim);
 
 /* What disturbs the leader around the moment of a rule: nothing, a new leader shortly before, at or shortly after it,
- * with or without the entries in flight, or a clock that is set by five seconds. */
+ * with or without the entries in flight, a clock that is set by five seconds, or room for only one command in flight.
+ */
 enum sim_trouble {
     TROUBLE_NONE,
     TROUBLE_BEFORE,
@@ -260,6 +262,7 @@ enum sim_trouble {
     TROUBLE_AFTER,
     TROUBLE_CLOCK_BACK,
     TROUBLE_CLOCK_AHEAD,
+    TROUBLE_ONE_FLIGHT,
     TROUBLE_COUNT
 };
 /* Runs until a second after `at_ms` of the wall clock. */

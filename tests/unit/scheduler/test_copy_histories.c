@@ -181,6 +181,7 @@ static void play(uint64_t seed, const char *twin)
 {
     struct history h = {.w = world_new("lmdb", twin, HOSTS), .has_outages = seed % 3 == 0};
     random_seed(&h.w->random, seed);
+    h.w->has_one_flight = seed % 3 == 2;
     world_add_hosts(h.w, HOSTS);
     h.w->lost_percent = 3;
     for (int job = 0; job < JOBS; job++) {

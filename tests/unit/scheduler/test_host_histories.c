@@ -94,6 +94,7 @@ static void play(uint64_t seed, const char *twin)
     random_seed(&w->random, seed);
     world_add_hosts(w, 8);
     w->lost_percent = 5;
+    w->has_one_flight = seed % 3 == 2;
     for (int i = 0; i < 5; i++)
         create_random_job(w, i);
     for (int i = 0; i < 1000; i++)

@@ -320,6 +320,7 @@ static void run_seed(uint64_t seed)
     struct sim *sim = sim_new(seed);
     sim->random_runs = true;
     sim->level_2 = seed % 2 == 0;
+    sim->has_one_flight = seed % 3 == 2;
     sim->config.executions_per_job = seed % 4 == 0 ? 100000 : 5 + (uint32_t)below(sim, 40);
     sim_rebuild(sim, false, false);
     node_event(sim);

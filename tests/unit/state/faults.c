@@ -44,6 +44,7 @@ static struct {
     uint16_t *tried;    /* at its place */
     uint32_t operation_count;
     enum fault fault;
+    bool may_lack_memory;
     bool lacks_memory; /* until the next operation of the store, because buffers survive one failed allocation */
     bool is_complete;  /* it has reached the commit */
     uint64_t writes;   /* a hash */
@@ -133,7 +134,7 @@ static bool is_too_long(void)
 
 static bool lacks_memory(void)
 {
-    trial.lacks_memory |= trial.kind != 0 && injects(FAULT_MEMORY);
+    trial.lacks_memory |= trial.may_lack_memory && injects(FAULT_MEMORY);
     return trial.lacks_memory;
 }
 
@@ -289,6 +290,7 @@ WRAP(enum status, store_commit, struct store_txn *txn, struct error *err)
 
 struct call {
     const char *name;
+    bool may_lack_memory;
     uint64_t kind;
     enum status (*run)(void *arg, struct error *err);
     void *arg;
@@ -301,6 +303,7 @@ static bool run_trial(const struct call *call, enum fault given, enum status *re
     trial.name = call->name;
     trial.kind = trial.operation = call->kind;
     trial.stack = (uintptr_t)__builtin_frame_address(0);
+    trial.may_lack_memory = call->may_lack_memory;
     trial.fault = given;
     *err = (struct error){.code = STATUS_INTERNAL}; /* shows if the call returns a code that it has not set */
     const enum status status = *ret = call->run(call->arg, err);
@@ -339,10 +342,10 @@ static enum status run_trials(const struct call *call, struct error *err)
     return status;
 }
 
-enum status faults_try(const char *name, enum status (*call)(void *arg, struct error *err), void *arg,
-                       struct error *err)
+enum status faults_try(const char *name, bool may_lack_memory, enum status (*call)(void *arg, struct error *err),
+                       void *arg, struct error *err)
 {
-    return run_trials(&(struct call){.name = name, .run = call, .arg = arg}, err);
+    return run_trials(&(struct call){.name = name, .may_lack_memory = may_lack_memory, .run = call, .arg = arg}, err);
 }
 
 /* --- state_apply --- */
@@ -399,7 +402,7 @@ WRAP(enum status, state_apply, struct state *state, const struct state_entry *en
      struct apply_result *results, struct state_changes *changes, struct error *err)
 {
     struct applying applying = {state, entries, count, results, changes};
-    struct call call = {.name = "state_apply", .run = apply, .arg = &applying};
+    struct call call = {.name = "state_apply", .may_lack_memory = true, .run = apply, .arg = &applying};
     if (count == 0 || entries[0].command.size < COMMAND_HEADER_SIZE)
         return apply(&applying, err);
     call.kind = command_type_of(entries[0].command);
@@ -434,7 +437,7 @@ WRAP(enum status, state_check, const struct state *state, state_problem report, 
      struct error *err)
 {
     struct checking checking = {.state = state};
-    if (faults_try("state_check", check, &checking, err) || checking.contents.problems > 0)
+    if (faults_try("state_check", true, check, &checking, err) || checking.contents.problems > 0)
         return __real_state_check(state, report, arg, ret, err);
     *ret = checking.contents;
     return STATUS_OK;

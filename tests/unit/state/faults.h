@@ -11,14 +11,14 @@
 #ifndef CHRONOS_TESTS_STATE_FAULTS_H
 #define CHRONOS_TESTS_STATE_FAULTS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"
 
-/* Runs the trials for another call that only reads the state, then the real call; returns the status of that one.
- * No allocation fails, because the scheduler then ends the process. */
-enum status faults_try(const char *name, enum status (*call)(void *arg, struct error *err), void *arg,
-                       struct error *err);
+/* Runs the trials for another call that can be repeated, then the real call; returns the status of that one. */
+enum status faults_try(const char *name, bool may_lack_memory, enum status (*call)(void *arg, struct error *err),
+                       void *arg, struct error *err);
 
 /* The seed of the hashes of new maps, which otherwise comes from the system; it decides the order of map_next. */
 extern uint64_t faults_map_seed;

@@ -1,6 +1,7 @@
-#include "load.h"
+#include "leader.h"
 
 #include "../state/faults.h"
+#include "scheduler/scheduler_internal.h"
 
 struct load {
     struct scheduler *scheduler;
@@ -21,5 +22,13 @@ static enum status load(void *arg, struct error *err)
 
 enum status load_with_faults(struct scheduler *scheduler, const struct state *state, struct error *err)
 {
-    return faults_try("scheduler_load", load, &(struct load){scheduler, state}, err);
+    return faults_try("scheduler_load", false, load, &(struct load){scheduler, state}, err);
+}
+
+uint32_t leave_one_flight(struct scheduler *scheduler)
+{
+    scheduler->command_count = 0;
+    while (scheduler->flight_count < FLIGHTS_MAX - 1)
+        (void)flight_begin(scheduler, COMMAND_NOOP);
+    return scheduler->flight_count;
 }
