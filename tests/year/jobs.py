@@ -27,7 +27,7 @@ CALENDARS = {
 BERLIN, NEW_YORK, KOLKATA, SYDNEY = "Europe/Berlin", "America/New_York", "Asia/Kolkata", "Australia/Sydney"
 # Each of these is 00:30, 01:30 or 12:00 in UTC, so that a day needs few steps.
 TIMES = (("UTC", "30 0"), ("UTC", "30 1"), ("UTC", "0 12"), (BERLIN, "30 2"), (NEW_YORK, "30 20"), (KOLKATA, "0 7"), (KOLKATA, "30 17"))
-DAYS = ("* * *", "* * 1-5", "* * 0", "* * 3", "* * 5", "* * 6", "1 * *", "15 * *", "31 * *", "L * *", "13 * 5", "1 1,4,7,10 *")
+DAYS = ("* * 1-5", "* * 0", "* * 3", "* * 5", "* * 6", "1 * *", "15 * *", "31 * *", "L * *", "13 * 5", "1 1,4,7,10 *")
 
 
 @dataclass(frozen=True)
@@ -106,13 +106,14 @@ def pipeline(first: Job) -> list[Job]:
 def drawn(rng: random.Random, number: int) -> Job:
     zone, time = rng.choice(TIMES)
     placement = rng.choice(("any-node", "any-node", "any-node", *PLACEMENTS))
-    job = Job(f"job-{number}", f"{time} {rng.choice(DAYS)}", zone, placement=placement, can_fail=rng.random() < 0.3)
+    days = "* * *" if number % 5 else rng.choice(DAYS)  # fewer daily jobs would not fill storage.trends_max_bytes in time
+    job = Job(f"job-{number}", f"{time} {days}", zone, placement=placement, can_fail=rng.random() < 0.3)
     if placement in ("all-hosts", *HOSTS) and rng.random() < 0.5:
         return replace(job, autonomous=True, missed_run_policy=rng.choice(("execute_one", "execute_all", "ignore")))
     policies = ("execute_one", "ignore") if job.is_on_hosts else ("execute_one", "execute_all", "ignore")
     calendar = rng.random()
     return replace(job, missed_run_policy=rng.choice(policies), is_webhook=placement in ("any-node", "leader") and rng.random() < 0.5,
-                   exclude="holidays" if calendar < 0.2 else "", only="season" if calendar > 0.9 else "")
+                   exclude="holidays" if calendar < 0.2 else "", only="season" if calendar > 0.9 and days.startswith("*") else "")
 
 
 def catalogue(rng: random.Random) -> list[Job]:
