@@ -14,9 +14,11 @@ foreach(test job_table slots missed overlap runs placement all_nodes expiry leas
   add_dependencies(test_scheduler_${test} abi_fixtures)
 endforeach()
 
-chronos_unit_test(scheduler_pauses SOURCES test_pauses.c ../state/fixture.c USES chronos_scheduler chronos_state_check chronos_state_faults)
-target_compile_definitions(test_scheduler_pauses PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
-add_dependencies(test_scheduler_pauses storage_lmdb storage_sqlite)
+foreach(test pauses zones)
+  chronos_unit_test(scheduler_${test} SOURCES test_${test}.c ../state/fixture.c USES chronos_scheduler chronos_state_check chronos_state_faults)
+  target_compile_definitions(test_scheduler_${test} PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
+  add_dependencies(test_scheduler_${test} storage_lmdb storage_sqlite)
+endforeach()
 
 chronos_unit_test(scheduler_pause_table SOURCES test_pause_table.c USES chronos_scheduler chronos_state_faults)
 

@@ -352,6 +352,29 @@ static void test_a_node_without_a_row_is_over(void **state)
     assert_false(scheduler_node_beat(sim->scheduler, "n3", 78, true, false, sim->real_ms));
 }
 
+static void test_a_lost_node_is_idle_when_its_runs_have_moved(void **state)
+{
+    struct sim *sim = *state;
+    struct placement_node idle[COMMAND_NODES_MAX];
+    struct job_spec spec = sim_spec("a", "@manually");
+    struct id run;
+    spec.on_node_loss = NODE_LOSS_RETRY;
+    spec.retry.max_attempts = 2;
+    assert_int_equal(sim_trigger(sim, sim_create(sim, &spec), false, &run), STATUS_OK);
+    (void)tenth(sim, 3);
+    const uint32_t lost = strcmp(sim_find(sim, &run)->node, "n1") == 0 ? 0 : 1;
+    const char *name = sim->nodes[lost].name, *other = sim->nodes[1 - lost].name;
+    assert_true(scheduler_node_is_busy(sim->scheduler, name) && scheduler_node_running(sim->scheduler, name) == 1);
+    assert_false(scheduler_node_is_busy(sim->scheduler, other));
+    assert_true(!scheduler_node_is_busy(sim->scheduler, "n9") && scheduler_node_running(sim->scheduler, "n9") == 0);
+    assert_int_equal(scheduler_idle_lost_nodes(sim->scheduler, idle), 0);
+    for (int i = 0; i < 20; i++)
+        (void)tenth(sim, 1u << (1 - lost));
+    assert_true(!scheduler_node_is_busy(sim->scheduler, name) && scheduler_node_is_busy(sim->scheduler, other));
+    assert_int_equal(scheduler_idle_lost_nodes(sim->scheduler, idle), 1);
+    assert_string_equal(idle[0].name, name);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -368,6 +391,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_held_node_is_busy_until_its_runs_end, setup, teardown),
         cmocka_unit_test_setup_teardown(test_runs_wait_while_all_nodes_are_held, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_new_leader_holds_nobody, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_lost_node_is_idle_when_its_runs_have_moved, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_new_leader_waits_for_the_first_beats, setup, teardown),
         cmocka_unit_test_setup_teardown(test_nodes_that_left_make_room, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_node_without_a_row_is_over, setup, teardown),

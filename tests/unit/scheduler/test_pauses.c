@@ -167,12 +167,64 @@ static void a_failure_is_told_once(void **state)
     scheduler_lead(world->scheduler, false);
 }
 
+/* Applies all that the leader proposes now. Returns the number of commands of this type. */
+static uint32_t lead(struct world *world, enum command_type type)
+{
+    const struct scheduler_command *commands;
+    uint32_t of_type = 0;
+    for (uint32_t count; (count = scheduler_run(world->scheduler, world->f->now_ms, true, &commands)) > 0;) {
+        for (uint32_t i = 0; i < count; i++) {
+            struct buffer command = command_buffer();
+            buffer_append(&command, commands[i].command.data, commands[i].command.size);
+            of_type += command_type_of(commands[i].command) == type;
+            apply(world, &command);
+            scheduler_result(world->scheduler, commands[i].token, STATUS_OK, &(struct apply_result){.index = 0},
+                             world->f->now_ms);
+        }
+    }
+    return of_type;
+}
+
+static void a_pause_recalls_only_the_runs_that_wait_for_a_connection(void **state)
+{
+    struct world *world = *state;
+    struct fixture *f = world->f;
+    struct job_spec job = spec_named("a");
+    struct id id, runs[3];
+    fixture_raise_to_rounds(f);
+    scheduler_follow_clock(world->scheduler, &(struct scheduler_clock){.feature_level = 3});
+    job.concurrency = CONCURRENCY_ALLOW;
+    job.schedules[0] = "@daily";
+    const uint64_t serial = create_job(f, &job, &id);
+    follow(world);
+    const struct placement_node node = node_up(f, "n1", 1);
+    follow(world);
+    for (int i = 0; i < 3; i++) {
+        f->now_ms += 1000;
+        assert_int_equal(fire(f, serial, TRIGGER_SCHEDULE, &node, &runs[i]).status, STATUS_OK);
+        follow(world);
+        struct run_report item = report_of(f, &runs[i], i < 2 ? REPORT_WAITS : REPORT_STARTED);
+        item.reason = i < 2 ? REASON_CONNECTION : REASON_NONE;
+        assert_int_equal(report(f, &item).status, STATUS_OK);
+        follow(world);
+    }
+    scheduler_lead(world->scheduler, true);
+    assert_int_equal(lead(world, COMMAND_REPORT), 0);
+    put_pause(world, (struct id){{1}}, f->now_ms, f->now_ms + DAY);
+    assert_int_equal(lead(world, COMMAND_REPORT), 1);
+    for (int i = 0; i < 3; i++)
+        assert_int_equal(need_open_run(f, &runs[i]).reason, i < 2 ? REASON_PAUSED : REASON_NONE);
+    assert_int_equal(lead(world, COMMAND_REPORT), 0);
+    scheduler_lead(world->scheduler, false);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(pauses_leave_after_seven_days, setup, teardown),
         cmocka_unit_test_setup_teardown(silences_follow_a_pause_in_slices, setup, teardown),
         cmocka_unit_test_setup_teardown(a_failure_is_told_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_pause_recalls_only_the_runs_that_wait_for_a_connection, setup, teardown),
     };
     return RUN_ON_BACKENDS("pauses", tests);
 }
