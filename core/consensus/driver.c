@@ -35,7 +35,7 @@ static void on_expire(uv_timer_t *timer);
 
 uint64_t consensus_deadline_ns(struct consensus *consensus)
 {
-    if (!uv_is_active((uv_handle_t *)&consensus->expire_timer))
+    if (consensus->open_handles > 0 && !uv_is_active((uv_handle_t *)&consensus->expire_timer)) /* 0: not started */
         timer_start(&consensus->expire_timer, on_expire, EXPIRE_TICK_MS, EXPIRE_TICK_MS);
     return consensus_monotonic_ns(consensus) + PROPOSE_DEADLINE_MS * UINT64_C(1000000);
 }
