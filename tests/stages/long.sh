@@ -28,7 +28,7 @@ part_scale() { # the stated sizes, such as 10,000 hosts and 100,000 jobs; the la
 
 part_faults() { # partitions, crashes and disasters of real nodes and agents
     suite build -L faults -L long
-    check "disasters" python3 -B tests/integration/faults/run.py --all --fault disasters --minutes 5
+    check "disasters" python3 -B tests/integration/faults/run.py --all --fault disasters --faults 5
     for backend in lmdb sqlite; do
         check "faults of hosts, $backend" python3 -B tests/integration/faults/run_hosts.py --backend $backend --rounds 4
     done
