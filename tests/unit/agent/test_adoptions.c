@@ -15,6 +15,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../seeds.h"
+#include "base/codec.h"
 #include "agent/cron/handover.h"
 #include "agent/cron/ledger.h"
 #include "agent/supervisor/as_cron.h"
@@ -657,6 +659,99 @@ static void a_release_keeps_a_line_that_has_another_secret(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* --- random histories, and damage --- */
+
+static bool file_has(const char *path, const char *text)
+{
+    struct buffer found;
+    buffer_init(&found, 4096);
+    const bool has = file_read(at(path), &found, &err) == STATUS_OK && found.size > 0 && strstr(found.data, text);
+    buffer_deinit(&found);
+    return has;
+}
+
+static void edit_at_random(struct random *random)
+{
+    static const char *const texts[] = {TEXT,        HEAD MARK_1 FIRST SECOND, HEAD MARK_1 FIRST FIRST,
+                                        HEAD SECOND, HEAD MARK_1 "no line\n",  NULL};
+    const char *text = texts[random_below(random, sizeof texts / sizeof *texts)];
+    const bool moves = random_below(random, 4) == 0;
+    (void)unlink(at(moves ? TAB : MOVED));
+    if (text != NULL)
+        put(moves ? MOVED : TAB, text);
+    else
+        (void)unlink(at(moves ? MOVED : TAB));
+}
+
+static void act_at_random(struct random *random, int minute)
+{
+    switch (random_below(random, 8)) {
+    case 0:
+    case 1:
+        order(&job_1, 0);
+        break;
+    case 2:
+        adoptions_release(adoptions, &job_1, random_below(random, 3) > 0);
+        break;
+    case 3:
+        adoptions_forget(adoptions, &job_1);
+        break;
+    case 4:
+        restart();
+        break;
+    case 5:
+        edit_at_random(random);
+        break;
+    default:
+        work_at(minute, (int)random_below(random, 60));
+        break;
+    }
+}
+
+static void the_agent_starts_a_line_only_if_cron_does_not(void **state)
+{
+    uint32_t starts = 0;
+    for (struct seeds seeds = seeds_of(8); seeds_next(&seeds);) {
+        struct random random;
+        random_seed(&random, seeds.current);
+        for (int minute = 0; minute < 80; minute++) {
+            struct adopted_start start;
+            act_at_random(&random, minute);
+            if (prepare("{}", now_ms + 1, &start) != STATUS_OK)
+                continue;
+            starts += start.is_adopted;
+            if (start.is_adopted) {
+                assert_true(file_has(TAB, MARK_1 FIRST) || file_has(MOVED, MARK_1 FIRST));
+                assert_false(file_has(TAB, "\n" FIRST) || file_has(MOVED, "\n" FIRST));
+            }
+            adopted_start_deinit(&start);
+        }
+        assert_true(tear_down(state) == 0 && set_up(state) == 0);
+    }
+    assert_true(starts > 0);
+}
+
+/* The checksum is right, as after a fault of the program that wrote the file. */
+static void after_a_cut_record_the_next_order_finds_the_marker(void **state)
+{
+    struct buffer whole;
+    (void)state;
+    adopt_first();
+    buffer_init(&whole, 4096);
+    assert_int_equal(file_read(at("/adoptions"), &whole, &err), STATUS_OK);
+    for (size_t size = 0; size < whole.size; size += 1 + size / 4) {
+        if (size >= 4)
+            store_le32(whole.data, crc32c(0, whole.data + 4, size - 4));
+        assert_int_equal(file_write_atomic(at("/adoptions"), whole.data, size, 0600, &err), STATUS_OK);
+        restart();
+        expect_stage(&job_1, ADOPTION_NONE, "");
+        order(&job_1, 0);
+        expect_stage(&job_1, ADOPTION_ACTIVE, "");
+        expect_text(HEAD MARK_1 FIRST SECOND);
+    }
+    buffer_deinit(&whole);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -685,6 +780,8 @@ int main(void)
         CASE(a_copied_marker_makes_the_agent_write_no_other_crontab),
         CASE(the_secrets_of_a_user_reach_no_other),
         CASE(a_release_keeps_a_line_that_has_another_secret),
+        CASE(the_agent_starts_a_line_only_if_cron_does_not),
+        CASE(after_a_cut_record_the_next_order_finds_the_marker),
     };
     log_set_lowest(LOG_LEVEL_ERROR);
     return cmocka_run_group_tests(tests, NULL, NULL);
