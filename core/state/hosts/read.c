@@ -81,15 +81,6 @@ enum status state_find_host_by_key(struct state_view *view, const uint8_t key[HO
     return get_indexed(view, fleet_key(FLEET_KEY, key, HOST_KEY_SIZE), ret, err);
 }
 
-enum status state_next_host(struct state_view *view, const char *after, struct host_row *ret, struct error *err)
-{
-    struct fleet_key from = fleet_key(FLEET_NAME, after, strnlen(after, HOST_NAME_BYTES_MAX));
-    struct found_row found;
-    key_add_number(&from, 0, 1);
-    enum status status = fleet_seek(view, STATE_FLEET, &from, 1, false, &found, err);
-    return status ? status : state_get_host(view, load_le32(found.row + 1), ret, err);
-}
-
 struct walking {
     union {
         host_walk hosts;

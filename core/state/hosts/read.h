@@ -23,9 +23,6 @@ typedef bool (*host_walk)(void *arg, const struct host_row *host);
 /* By serial, after `after`; 0: from the first. */
 must_use enum status state_walk_hosts(struct state_view *view, uint32_t after, host_walk walk, void *arg,
                                       struct error *err);
-/* The first host whose name sorts after `after`; "": the first of all. */
-must_use enum status state_next_host(struct state_view *view, const char *after, struct host_row *ret,
-                                     struct error *err);
 
 /* --- joining --- */
 

@@ -91,33 +91,6 @@ bool run_status_parse(const char *text, enum run_status *ret)
     return true;
 }
 
-bool concurrency_parse(const char *text, enum concurrency *ret)
-{
-    unsigned index;
-    if (!index_of(concurrency_names, CONCURRENCY_COUNT, text, &index))
-        return false;
-    *ret = (enum concurrency)index;
-    return true;
-}
-
-bool missed_policy_parse(const char *text, enum missed_policy *ret)
-{
-    unsigned index;
-    if (!index_of(missed_policy_names, MISSED_POLICY_COUNT, text, &index))
-        return false;
-    *ret = (enum missed_policy)index;
-    return true;
-}
-
-bool node_loss_parse(const char *text, enum node_loss_policy *ret)
-{
-    unsigned index;
-    if (!index_of(node_loss_names, NODE_LOSS_COUNT, text, &index))
-        return false;
-    *ret = (enum node_loss_policy)index;
-    return true;
-}
-
 bool run_status_is_failure(enum run_status status)
 {
     return status == RUN_FAILED || status == RUN_TIMEOUT || status == RUN_LOST;

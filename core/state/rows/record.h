@@ -140,9 +140,6 @@ const char *missed_policy_name(enum missed_policy policy);
 const char *node_loss_name(enum node_loss_policy policy);
 const char *placement_name(enum placement placement);
 bool run_status_parse(const char *text, enum run_status *ret);
-bool concurrency_parse(const char *text, enum concurrency *ret);
-bool missed_policy_parse(const char *text, enum missed_policy *ret);
-bool node_loss_parse(const char *text, enum node_loss_policy *ret);
 bool run_status_terminal(enum run_status status);
 bool run_status_is_failure(enum run_status status); /* FAILED, TIMEOUT, LOST */
 /* The result of two runs in one round: a failure outweighs a cancelled run, that a success, and that a skipped run. */

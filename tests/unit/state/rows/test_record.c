@@ -19,9 +19,6 @@ static void vocabulary(void **state)
 {
     (void)state;
     enum run_status status = RUN_LOST;
-    enum concurrency concurrency;
-    enum missed_policy missed;
-    enum node_loss_policy loss;
     assert_string_equal(run_status_name(RUN_SKIPPED), "skipped");
     assert_string_equal(run_trigger_name(TRIGGER_REPLAY), "replay");
     assert_string_equal(reason_name(REASON_NONE), "");
@@ -35,12 +32,6 @@ static void vocabulary(void **state)
     assert_true(run_status_parse("timeout", &status) && status == RUN_TIMEOUT);
     assert_false(run_status_parse("Timeout", &status));
     assert_int_equal(status, RUN_TIMEOUT); /* unchanged */
-    assert_true(concurrency_parse("allow", &concurrency) && concurrency == CONCURRENCY_ALLOW);
-    assert_false(concurrency_parse("", &concurrency));
-    assert_true(missed_policy_parse("execute_all", &missed) && missed == MISSED_POLICY_EXECUTE_ALL);
-    assert_false(missed_policy_parse("all", &missed));
-    assert_true(node_loss_parse("retry", &loss) && loss == NODE_LOSS_RETRY);
-    assert_false(node_loss_parse("retry ", &loss));
     for (int i = 0; i < RUN_STATUS_COUNT; i++)
         assert_int_equal(run_status_terminal((enum run_status)i), i != RUN_PENDING && i != RUN_RUNNING);
 }
