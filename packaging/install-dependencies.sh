@@ -152,7 +152,12 @@ fi
 "${manager}_install" $(listed "$column")
 has_web_modules || install_web_from_npm
 if [ "$what" = test ]; then
+    pids=""
     for tools in openapi identity web lib; do
-        sh "$here/../tests/$tools/install.sh" >/dev/null
+        sh "$here/../tests/$tools/install.sh" >/dev/null &
+        pids="$pids $!"
+    done
+    for pid in $pids; do
+        wait "$pid"
     done
 fi

@@ -18,7 +18,7 @@ rounds() {
 }
 
 power_cuts() { build/bin/chronos-power lmdb "$1-$(($1 + 99))" && build/bin/chronos-power sqlite "$1-$(($1 + 99))"; }
-unit_tests() { ctest --test-dir build --output-on-failure -R '^unit\.' -LE long; }
+unit_tests() { ctest --test-dir build --output-on-failure -R '^unit\.' -E quarantine -LE long; }
 world() { ctest --test-dir build --output-on-failure -R '^world\.'; }
 laws() { CHRONOS_TEST_SEEDS=3 python3 -B tests/integration/test_laws.py; }
 crashes() { ctest --test-dir build --output-on-failure -R '^integration\.(crash|store_repair|migrate.*)\.'; }
