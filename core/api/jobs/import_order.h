@@ -36,8 +36,8 @@ must_use bool import_order_prepare(struct import_order *order, const struct stat
 bool import_order_take(struct import_order *order, bool is_idle, struct import_line *ret);
 
 enum { IMPORT_COMPARED_MAX = 1 << 20 }; /* bytes of a request; in a longer one each line is checked alone */
-/* Adds to `job` which other jobs of the request's `text` change with it (base/jobs/job_file_values.h): those above it whose
- * values it uses, or those below it that may use its values. */
+/* Adds to `job` which other jobs of the request's `text` change with it (base/jobs/job_file_values.h): those above it
+ * whose values it uses, or those below it that may use its values. */
 must_use bool import_order_name_changing(struct import_order *order, struct bytes text, cJSON *job, bool above,
                                          bool below);
 
