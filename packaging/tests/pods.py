@@ -22,7 +22,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests/integration"), str(ROOT / "tests/integration/faults")]
 # pylint: disable=wrong-import-position
 import network as net
-from harness import Answer, wait_for # pylint: disable=unused-import
+from harness import Answer, instant, wait_for  # noqa: F401 (kubernetes.py takes them from here)
 
 MANIFESTS = ROOT / "packaging/kubernetes"
 # root, host name, then lines "source target how" on descriptor 3, then the command.

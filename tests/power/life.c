@@ -34,7 +34,7 @@ static struct life {
     uint64_t snapshot_index; /* of the newest answer; 0: an error */
 } life;
 
-static _Noreturn void fail(const char *format, ...)
+__attribute__((format(printf, 1, 2))) static _Noreturn void fail(const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
