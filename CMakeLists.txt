@@ -50,6 +50,10 @@ install(FILES packaging/README.md packaging/repo.md DESTINATION ${CMAKE_INSTALL_
 install(DIRECTORY packaging/ansible packaging/container packaging/helm packaging/kubernetes DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN man EXCLUDE)
 
+add_custom_target(product) # without the tests
+chronos_gather(product ${PROJECT_SOURCE_DIR})
 if(CHRONOS_TESTS)
   add_subdirectory(tests)
+  add_custom_target(gate) # what the gate needs of the release build
+  chronos_gather(gate ${PROJECT_SOURCE_DIR})
 endif()

@@ -1,8 +1,9 @@
 #!/bin/sh
-# Installs what Chronos needs, with apt or dnf: `sh packaging/install-dependencies.sh [build|package|test|package-test|ansible-test|long|coverage|bench]`.
+# Installs what Chronos needs, with apt or dnf: `sh packaging/install-dependencies.sh [build|package|test-build|test|package-test|ansible-test|long|coverage|bench]`.
 #
 #   build (default)  to build and run Chronos
 #   package          to build its packages
+#   test-build       to build the tests
 #   test             to run the tests; also gets a few tools from PyPI and npm
 #   package-test     to test the packages
 #   ansible-test     to test the Ansible role, in addition
@@ -130,12 +131,13 @@ install_web_from_npm() {
 case $what in
 build) groups="compile run" ;;
 package) groups="compile package" ;;
-test) groups="compile run test" ;;
+test-build) groups="compile run test-build" ;;
+test) groups="compile run test-build test" ;;
 package-test) groups="compile run package package-test" ;;
 ansible-test | long | coverage) groups=$what ;;
 bench) groups="compile run bench" ;;
 *)
-    echo "usage: $0 [build|package|test|package-test|ansible-test|long|coverage|bench]" >&2
+    echo "usage: $0 [build|package|test-build|test|package-test|ansible-test|long|coverage|bench]" >&2
     exit 2
     ;;
 esac

@@ -29,11 +29,11 @@ say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
 say "1. Install what Chronos needs"
 sh packaging/install-dependencies.sh build
 
-say "2. Build (build/bin/chronos, build/bin/chronosctl): about a minute the first time"
+say "2. Build (build/bin/chronos, build/bin/chronosctl): two minutes the first time, on two cores"
 log=$(mktemp)
 # An existing build keeps its settings; other flags would compile everything again.
 if ! { { [ -f build/build.ninja ] || cmake -G Ninja --preset release; } &&
-    cmake --build build; } >"$log" 2>&1; then
+    cmake --build build --target product; } >"$log" 2>&1; then
     tail -40 "$log"
     echo "The build failed; the whole log is $log" >&2
     exit 1

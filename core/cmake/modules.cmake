@@ -53,7 +53,7 @@ function(chronos_plugin name)
   install(TARGETS ${name} LIBRARY DESTINATION lib/chronos/plugins)
 endfunction()
 
-# `ctest -j` counts tests that wait; a test that computes takes this many places. tests/run.sh has 3 or 4 for each processor.
+# `ctest -j` counts tests that wait; a test that computes takes this many places. tests/run.sh has 4 or 6 for each processor.
 set(CHRONOS_COMPUTES 3)
 # After so many seconds such a test counts as hanging. On a single processor it gets a tenth of the time, beside the other suites.
 set(CHRONOS_HANGS_AFTER 900)
@@ -69,6 +69,10 @@ function(chronos_test_is_chosen name result)
   endif()
 endfunction()
 
+# The gate runs these unit tests in the release build: the first two measure memory, and sanitizers make the others slow.
+set(chronos_release_unit_tests http_limits https_limits cluster_upgrade cluster_snapshots snapshot_rebuild state_snapshot
+  state_selection state_counts index_last_runs scheduler_host_limits scheduler_together https_table job_links)
+
 # chronos_unit_test(<name> SOURCES <file>... USES <library>... [ARGUMENTS <argument>...])
 function(chronos_unit_test name)
   cmake_parse_arguments(arg "" "" "SOURCES;USES;ARGUMENTS" ${ARGN})
@@ -83,6 +87,26 @@ function(chronos_unit_test name)
     return()
   endif()
   add_test(NAME unit.${name} COMMAND test_${name} ${arg_ARGUMENTS})
-  # "sanitized": CI runs it in that build only.
-  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES} LABELS sanitized)
+  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} PROCESSORS ${CHRONOS_COMPUTES})
+  if(NOT name IN_LIST chronos_release_unit_tests) # the gate runs it with sanitizers only
+    set_tests_properties(unit.${name} PROPERTIES LABELS sanitized)
+    set_target_properties(test_${name} PROPERTIES CHRONOS_SANITIZED_ONLY ON)
+  endif()
+endfunction()
+
+# chronos_gather(<target> <folder>): the target depends on what a plain build makes in and below the folder so far, except for the unit tests
+# that the gate runs with sanitizers only.
+function(chronos_gather target folder)
+  get_directory_property(parts DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
+  foreach(part ${parts})
+    get_target_property(is_excluded ${part} EXCLUDE_FROM_ALL)
+    get_target_property(is_sanitized_only ${part} CHRONOS_SANITIZED_ONLY)
+    if(NOT is_excluded AND NOT is_sanitized_only)
+      add_dependencies(${target} ${part})
+    endif()
+  endforeach()
+  get_directory_property(folders DIRECTORY ${folder} SUBDIRECTORIES)
+  foreach(inner ${folders})
+    chronos_gather(${target} ${inner})
+  endforeach()
 endfunction()

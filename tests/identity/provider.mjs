@@ -7,6 +7,9 @@
 import {generateKeyPairSync} from "node:crypto";
 import {pathToFileURL} from "node:url";
 
+// Debian 12 has Node.js 18.
+URL.parse ??= (url, base) => (URL.canParse(url, base) ? new URL(url, base) : null);
+
 const [module, port, algorithm, ...redirects] = process.argv.slice(2);
 const {default: Provider} = await import(pathToFileURL(`${module}/lib/index.js`));
 const keys = [

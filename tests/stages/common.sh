@@ -62,22 +62,32 @@ add_counts() {
     fi
 }
 
-# build PRESET [ARGUMENT of cmake]: a build that fails ends the run, or its stage.
-build() {
-    if ! { cmake -G Ninja --preset "$@" && cmake --build --preset "$1" -j "$jobs"; } >"$work/build-$1.log" 2>&1; then
-        tail -40 "$work/build-$1.log"
-        echo "FAILED: the build $1"
-        count 0 1
-        return 1
-    fi
+# compile PRESET TARGET [ARGUMENT of cmake]
+compile() {
+    preset=$1 target=$2
+    shift 2
+    { cmake -G Ninja --preset "$preset" "$@" && cmake --build --preset "$preset" -j "$jobs" --target "$target"; } >"$work/build-$preset.log" 2>&1
 }
 
 # It has the flags of the packages, so that ccache has nearly all objects for them.
-build_release() (
+compile_release() ( # TARGET
     CFLAGS="$(DEB_BUILD_MAINT_OPTIONS=hardening=+all dpkg-buildflags --get CFLAGS) $(dpkg-buildflags --get CPPFLAGS)"
     export CFLAGS
-    build release -DCMAKE_BUILD_TYPE=None # no flags but these
+    compile release "$1" -DCMAKE_BUILD_TYPE=None # no flags but these
 )
+
+# build PRESET [TARGET]: counts a build that fails as a failed test.
+build() {
+    if [ "$1" = release ]; then
+        compile_release "${2:-all}"
+    else
+        compile "$1" "${2:-all}"
+    fi && return
+    tail -40 "$work/build-$1.log"
+    echo "FAILED: the build $1"
+    count 0 1
+    return 1
+}
 
 # begin NAME COMMAND...: runs it in the background; end NAME: waits for it and shows its output.
 begin() {
@@ -112,14 +122,19 @@ finish() {
     exit
 }
 
-# Each mode begins with this.
+# prepare [TARGET of the release build]: each mode begins with this.
 prepare() {
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
     : >"$work/counts"
     idle_before_s=$(idle_s)
-    check "installation" sh packaging/install-dependencies.sh test || finish
-    begin release-build build_release
+    check "installation of the compiler" sh packaging/install-dependencies.sh test-build || finish
+    # The installation uses one processor. This only works ahead: it may meet a library that is being upgraded, so its result does not count.
+    compile_release product &
+    check "installation" sh packaging/install-dependencies.sh test
+    wait
+    ! has_failed || finish
+    begin release-build build release "${1:-all}"
     end release-build
     ! has_failed || finish
 }

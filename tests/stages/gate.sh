@@ -4,7 +4,7 @@
 
 # Most tests wait more than they compute, so the second build is made while the tests of the first one run.
 run_gate() {
-    prepare
+    prepare gate
     begin release-tests suite build -j $((4 * jobs)) -LE 'sanitized|long'
     begin sanitized-tests sanitized_tests
     end sanitized-tests
@@ -13,7 +13,7 @@ run_gate() {
 }
 
 sanitized_tests() {
-    build fuzz && suite build-fuzz -j $((3 * jobs)) -L 'sanitized|fuzz' -LE long
+    build fuzz && suite build-fuzz -j $((6 * jobs)) -L 'sanitized|fuzz' -LE long
 }
 
 run_quick() {

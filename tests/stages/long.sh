@@ -3,7 +3,7 @@
 # line in `long list`.
 
 part_sanitizers() { # the tests that the gate runs without ASan and UBSan, with them
-    build fuzz && suite build-fuzz -j $((3 * jobs)) -LE 'sanitized|fuzz|long'
+    build fuzz && suite build-fuzz -j $((6 * jobs)) -LE 'sanitized|fuzz|long'
 }
 
 part_threads() { # the parts with threads, with TSan

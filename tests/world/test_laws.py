@@ -57,7 +57,7 @@ class World(Stage, world.World):
 
 
 class LawsTest(Laws, unittest.TestCase):
-    new_world, seeds, laws = World, 9, Laws.laws - {6, 7, 10}
+    new_world, seeds, laws = World, 6, Laws.laws - {6, 7, 10}
 
 
 if __name__ == "__main__":

@@ -35,7 +35,7 @@ if(TARGET storage_lmdb AND TARGET storage_sqlite)
   # In this history the loss of a node quarantines a notifier that has several open runs.
   if(TEST unit.state_random)
     add_test(NAME unit.state_random.quarantine COMMAND test_state_random)
-    set_tests_properties(unit.state_random.quarantine PROPERTIES ENVIRONMENT "CHRONOS_TEST_SEED=1798268079;CHRONOS_TEST_SEEDS=2")
+    set_tests_properties(unit.state_random.quarantine PROPERTIES LABELS sanitized ENVIRONMENT "CHRONOS_TEST_SEED=1798268079;CHRONOS_TEST_SEEDS=2")
   endif()
   # The linker sends the steps of writing a snapshot through the test, which lets each one fail.
   target_link_options(test_state_snapshot PRIVATE -Wl,--wrap=write -Wl,--wrap=fsync -Wl,--wrap=rename)
