@@ -30,7 +30,7 @@ class Week(TestCase):
         (self.folder / "boot_id").write_text(f"{uuid.uuid4()}\n")
         self.midnight = instant("2035-01-01T00:00:00Z")
         self.clock = self.enterContext(Clock(self.midnight + 60))
-        self.node = Node(config=f"agents: {{socket: {self.folder}/agents.sock}}\n", clock=self.clock)
+        self.node = Node(config=f"agents: {{socket: {self.folder}/agents.sock}}\nstorage: {{executions_per_job: 1000}}\n", clock=self.clock)
         self.addCleanup(self.node.close)
         self.node.start()
         wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "the feature level to rise")
