@@ -2,7 +2,7 @@
  *
  *   chronos-world SEED NOW_NS WALL_NS WAKE_FD
  *
- * Each line of the standard input is an order, with tabs between its words. When no thread can run any more, the answer
+ * Each line of the standard input is an order, with tabs between its words. When all threads wait, the answer
  * follows on the standard output: the monotonic time, the wall clock, and the result.
  *
  *   run MS                       lets so much time pass, or less if WAKE_FD becomes readable
